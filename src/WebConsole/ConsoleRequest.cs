@@ -30,6 +30,9 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
     /// <summary>The znode in the URL.</summary>
     public string Path { get; set; } = "/";
 
+    /// <summary>Whether <see cref="GetClientAsync"/> could not confirm that the server has all acknowledged writes.</summary>
+    public bool MayBeOutdated { get; private set; }
+
     /// <summary>Cancelled when the browser disconnects, the console stops, or the request takes too long.</summary>
     public CancellationToken Token => timeout.Token;
 
@@ -58,7 +61,8 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
             ? number
             : throw ConsoleException.BadRequest($"The parameter {name} must be a number from {min} to {max}.");
 
-    /// <summary>The client with the visitor's identities. It sees the writes that other silos have acknowledged.</summary>
+    /// <summary>The client with the visitor's identities. It sees the writes that other silos have acknowledged, unless
+    /// <see cref="MayBeOutdated"/> is set.</summary>
     public async ValueTask<CoordinationClient> GetClientAsync()
     {
         if (_lease is not null)
@@ -73,7 +77,8 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
         catch (Exception e) when (
             e is ReadOnlyServerException || (e is OperationCanceledException && !Token.IsCancellationRequested))
         {
-            // During an outage, old data is more useful than none.
+            // During an outage, a page with old data is more useful than none.
+            MayBeOutdated = true;
         }
         return _lease.Client;
     }

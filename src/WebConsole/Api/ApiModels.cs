@@ -45,6 +45,9 @@ internal sealed record ZnodeBody(string Path, string? Data, string? Encoding, in
 internal sealed record WriteBody(
     string Data, string? Encoding = null, int? Version = null, string? Czxid = null, string? Path = null, WriteStat? Stat = null)
 {
+    /// <summary>Whether it names a condition. The version in a response that is sent back as a copy is none.</summary>
+    internal bool HasOwnCondition => Czxid is not null || (Version is not null && Stat is null);
+
     /// <summary>The condition of the write; null if there is none.</summary>
     /// <param name="path">The znode that is written.</param>
     /// <param name="ifMatch">The header, which overrides what the body says.</param>
@@ -101,7 +104,7 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, NumberHandling = JsonNumberHandling.Strict, RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
+    RespectRequiredConstructorParameters = true, AllowDuplicateProperties = false)]
 [JsonSerializable(typeof(ZnodeBody))]
 [JsonSerializable(typeof(WriteBody))]
 [JsonSerializable(typeof(ChildrenBody))]

@@ -6,11 +6,17 @@ using Coordination.WebConsole.Reading;
 namespace Coordination.WebConsole.Api;
 
 /// <summary>A parameter of the URL or a header.</summary>
-internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);
+internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false)
+{
+    public bool IsRepeatable { get; init; }
+}
 
 /// <summary>A route of the API with its description for the OpenAPI document.</summary>
 internal sealed record ApiOperation(string Id, string Summary, JsonTypeInfo Response, Route Route)
 {
+    private static readonly ApiParameter _stale = new(
+        "stale", "boolean", "Accept old data instead of 503 if the server cannot confirm that it has all writes.");
+
     public ApiParameter[] Parameters { get; init; } = [];
 
     /// <summary>The statuses other than errors.</summary>
@@ -19,6 +25,32 @@ internal sealed record ApiOperation(string Id, string Summary, JsonTypeInfo Resp
     public bool HasBody { get; init; } = Route.Method is "PUT" or "POST";
 
     public string ContentType { get; init; } = ApiResponse.Json;
+
+    /// <summary>Whether it reads znodes, and so must not respond with old data unless the request allows that.</summary>
+    public bool ReadsZnodes { get; init; } = Route.Access == RouteAccess.Read && Route.HasPath;
+
+    /// <summary>Includes the parameter of all operations that read znodes.</summary>
+    public IEnumerable<ApiParameter> AllParameters => ReadsZnodes ? Parameters.Append(_stale) : Parameters;
+
+    public async Task HandleAsync(ConsoleRequest request)
+    {
+        if (Route.Access == RouteAccess.Change)
+            await ChangeCheck.RunAsync(request, this);
+        if (ReadsZnodes && !request.Flag(_stale.Name))
+            await ExpectCurrentDataAsync(request);
+        await Route.HandleAsync(request);
+    }
+
+    private static async Task ExpectCurrentDataAsync(ConsoleRequest request)
+    {
+        await request.GetClientAsync();
+        if (request.MayBeOutdated)
+        {
+            throw new ConsoleException(
+                StatusCodes.Status503ServiceUnavailable,
+                $"The server cannot confirm that it has all writes. Try another one, or accept old data with {_stale.Name}=true.");
+        }
+    }
 }
 
 /// <summary>The operations of the API. The dispatch and the OpenAPI document both use this list.</summary>
@@ -28,16 +60,20 @@ internal static class ApiRoutes
 
     private static readonly ApiParameter _ifMatch = new(
         "If-Match", "string",
-        "What the znode must have: \"VERSION\", which is its ETag, or \"CZXID:VERSION\", which a recreated znode does not match. "
+        "What the znode must have: its ETag \"CZXID:VERSION\", or only \"VERSION\", which a recreated znode can match. "
         + "A VERSION of * matches any.",
         IsHeader: true);
 
     private static readonly ApiParameter _ifNoneMatch = new(
-        "If-None-Match", "string", "\"CZXID:VERSION\": respond with 304 if the znode has both. The ETag alone never matches.",
-        IsHeader: true);
+        "If-None-Match", "string", "Respond with 304 if the znode has this ETag. A version alone never matches.", IsHeader: true);
 
     private static readonly ApiParameter _acl = new(
-        "acl", "string", "The ACL of a new znode, such as world:anyone:r,auth::cdrwa; by default, the ACL of its parent.");
+        "acl", "string", "The ACL of a new znode, such as world:anyone:r,auth::cdrwa; by default, the ACL of its parent.")
+    {
+        IsRepeatable = true,
+    };
+
+    private static readonly ApiParameter _onlyCreates = new("If-None-Match", "string", "*: only create the znode.", IsHeader: true);
 
     private static readonly ApiParameter _parents = new("parents", "boolean", "Create missing parents.");
     private static readonly ApiParameter _recursive = new("recursive", "boolean", "Include the descendants.");
@@ -53,7 +89,7 @@ internal static class ApiRoutes
         },
         new("putZnode", "Set the data of a znode, or create it.", Json.ZnodeBody, Change("PUT", ZnodeResource.PutAsync))
         {
-            Parameters = [_ifMatch, new("If-None-Match", "string", "*: only create the znode.", IsHeader: true), _parents, _acl],
+            Parameters = [_ifMatch, _onlyCreates, _parents, _acl],
             Statuses = [200, 201],
         },
         new("createZnode", "Create a znode.", Json.ZnodeBody,
@@ -62,6 +98,7 @@ internal static class ApiRoutes
             Parameters =
             [
                 new("sequential", "boolean", "Append a number to the path, which may then end with a slash."), _parents, _acl,
+                _onlyCreates,
             ],
             Statuses = [201],
         },
@@ -141,6 +178,7 @@ internal static class ApiRoutes
         Report("getTop", "List the busiest clients and paths of the last minute in a subtree.", "/top/{path}", Json.TopReport,
             static async request => (await TopModel.ReadAsync(request)).Report) with
         {
+            ReadsZnodes = false,
             Parameters =
             [
                 new("by", "string", "The order: requests (default), bytes, watches or errors."),
@@ -158,7 +196,7 @@ internal static class ApiRoutes
 
     public static IReadOnlyList<Route> All { get; } =
     [
-        .. Operations.Select(static operation => operation.Route),
+        .. Operations.Select(static operation => operation.Route with { HandleAsync = operation.HandleAsync }),
         new("GET", $"{Root}/openapi.json", RouteAccess.Public, OpenApiDocument.SendAsync),
     ];
 

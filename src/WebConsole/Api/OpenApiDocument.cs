@@ -81,7 +81,7 @@ internal static class OpenApiDocument
     {
         if (operation.Route.HasPath)
             yield return Parameter(_path, "path");
-        foreach (var parameter in operation.Parameters)
+        foreach (var parameter in operation.AllParameters)
             yield return Parameter(parameter, parameter.IsHeader ? "header" : "query");
 
         static JsonObject Parameter(ApiParameter parameter, string place) => new()

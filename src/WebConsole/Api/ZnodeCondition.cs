@@ -7,6 +7,18 @@ namespace Coordination.WebConsole.Api;
 /// <param name="Czxid">The zxid of the creation; null for any.</param>
 internal sealed record ZnodeCondition(int Version = ICoordinationClient.AnyVersion, long? Czxid = null)
 {
+    public static string TagOf(Stat stat) =>
+        string.Create(CultureInfo.InvariantCulture, $"\"{Ids.Format(stat.Czxid)}:{stat.Version}\"");
+
+    /// <summary>Whether a change has the header If-None-Match.</summary>
+    /// <exception cref="ConsoleException">The header is invalid.</exception>
+    public static bool OnlyCreates(HttpRequest request) => request.Headers.IfNoneMatch switch
+    {
+        [] => false,
+        ["*"] => true,
+        _ => throw ConsoleException.BadRequest("If-None-Match of a change must be *."),
+    };
+
     /// <returns>Null without the header.</returns>
     /// <exception cref="ConsoleException">The header is invalid.</exception>
     public static ZnodeCondition? ReadIfMatch(HttpRequest request) => request.Headers.IfMatch switch
@@ -21,8 +33,7 @@ internal sealed record ZnodeCondition(int Version = ICoordinationClient.AnyVersi
     public static bool IsUnmodified(HttpRequest request, Stat stat) => request.Headers.GetCommaSeparatedValues("If-None-Match")
         .Any(tag => tag == "*" || Parse(tag) == new ZnodeCondition(stat.Version, stat.Czxid));
 
-    // A shell easily removes the quotes, so they are optional. A silo that knows no czxids rejects this form of If-Match, whereas
-    // it would ignore a new header or parameter.
+    // A shell easily removes the quotes, so they are optional.
     private static ZnodeCondition? Parse(string tag) => tag.Trim('"').Split(':') switch
     {
         [var text] when ParseVersion(text) is { } version => new(version),

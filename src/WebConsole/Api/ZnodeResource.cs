@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Pages;
@@ -6,7 +5,7 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Coordination.WebConsole.Api;
 
-/// <summary><c>/api/v1/znodes/PATH</c>. The ETag of a znode is its version.</summary>
+/// <summary><c>/api/v1/znodes/PATH</c>. The ETag of a znode is its czxid with its version.</summary>
 internal static class ZnodeResource
 {
     private const int MaxAttempts = 5;
@@ -17,7 +16,7 @@ internal static class ZnodeResource
         if (ZnodeCondition.IsUnmodified(request.Http.Request, znode.Stat))
         {
             request.Http.Response.StatusCode = Status304NotModified;
-            request.Http.Response.Headers.ETag = TagOf(znode);
+            request.Http.Response.Headers.ETag = ZnodeCondition.TagOf(znode.Stat);
             return;
         }
         await WriteAsync(request, request.Path, znode, Status200OK);
@@ -28,8 +27,9 @@ internal static class ZnodeResource
         var (data, json) = await ReadDataAsync(request);
         var ifMatch = ZnodeCondition.ReadIfMatch(request.Http.Request);
         var condition = json is null ? ifMatch : json.ConditionFor(request.Path, ifMatch);
-        bool onlyCreates = request.Http.Request.Headers.IfNoneMatch is [_, ..] values
-            && (values == "*" ? true : throw ConsoleException.BadRequest("If-None-Match of a PUT must be *."));
+        bool onlyCreates = ZnodeCondition.OnlyCreates(request.Http.Request);
+        if (onlyCreates && (ifMatch is not null || json is { HasOwnCondition: true }))
+            throw ChangeCheck.Rejection("If-None-Match: * only creates the znode, so it cannot have a version or a czxid");
         var client = await request.GetClientAsync();
         for (int attempt = 1; ; attempt++)
         {
@@ -66,7 +66,10 @@ internal static class ZnodeResource
         {
             throw ConsoleException.BadRequest("Directly below a chroot, a sequential znode needs a name, such as /item-.");
         }
-        var (data, _) = await ReadDataAsync(request);
+        var (data, json) = await ReadDataAsync(request);
+        _ = ZnodeCondition.OnlyCreates(request.Http.Request);
+        if (json is { HasOwnCondition: true })
+            throw ChangeCheck.Rejection("a POST only creates the znode, so it cannot have a version or a czxid. Use PUT");
         await CreateAsync(request, data, isSequential ? CreateOptions.PersistentSequential : CreateOptions.Persistent);
     }
 
@@ -138,11 +141,9 @@ internal static class ZnodeResource
     private static Task WriteAsync(ConsoleRequest request, string path, Znode znode, int status)
     {
         request.Http.Response.StatusCode = status;
-        request.Http.Response.Headers.ETag = TagOf(znode);
+        request.Http.Response.Headers.ETag = ZnodeCondition.TagOf(znode.Stat);
         return ApiResponse.WriteAsync(request, ZnodeBody.Of(path, znode), ApiJson.Default.ZnodeBody);
     }
-
-    private static string TagOf(Znode znode) => string.Create(CultureInfo.InvariantCulture, $"\"{znode.Version}\"");
 
     private static async Task<(byte[] Data, WriteBody? Json)> ReadDataAsync(ConsoleRequest request)
     {

@@ -26,6 +26,9 @@ public sealed record PageFrame(string Server, string Path, string Url, string? U
     public bool IsSilo => HasHistory;
 
     public bool HasOrleansDashboard { get; init; }
+
+    /// <summary>Whether the server could not confirm that it has all acknowledged writes.</summary>
+    public bool MayBeOutdated { get; init; }
 }
 
 /// <summary>A page, which shows a model that was read before.</summary>
@@ -57,6 +60,7 @@ internal sealed class PageRenderer(ILoggerFactory loggers)
         {
             IsReadOnly = user is { IsReadOnly: true },
             CanLogOut = user is { Scheme: not "x509" },
+            MayBeOutdated = request.MayBeOutdated,
             HasHistory = request.Server.History is not null,
             HasOrleansDashboard = request.Services.Settings.OrleansDashboard is not null,
         };

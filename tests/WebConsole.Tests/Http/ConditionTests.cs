@@ -10,11 +10,11 @@ public sealed class ConditionTests(SharedServers servers)
     public async Task Get_responds_with_304_only_to_the_czxid_with_the_version()
     {
         var (api, url, old, now) = await RecreateAsync(ServerKind.Silo);
-        Assert.Equal(old.Header("ETag"), now.Header("ETag"));
-        foreach (string tag in (string[])[old.Header("ETag")!, "W/\"0\"", TagOf(old), TagOf(now, "1"), TagOf(now, "*"), "x"])
+        Assert.Equal((TagOf(old), TagOf(now)), (old.Header("ETag"), now.Header("ETag")));
+        foreach (string tag in (string[])["\"0\"", "W/\"0\"", TagOf(old), TagOf(now, "1"), TagOf(now, "*"), "x"])
             Assert.Equal("new", (await api.GetAsync(url, $"If-None-Match: {tag}")).Expect(200)["data"]);
         foreach (string tag in (string[])[TagOf(now), $"{TagOf(old)}, {TagOf(now)}", "*"])
-            Assert.Equal("\"0\"", (await api.GetAsync(url, $"If-None-Match: {tag}")).Expect(304).Header("ETag"));
+            Assert.Equal(TagOf(now), (await api.GetAsync(url, $"If-None-Match: {tag}")).Expect(304).Header("ETag"));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class ConditionTests(SharedServers servers)
     private async Task CheckChangesAsync(ServerKind kind)
     {
         var (api, url, old, now) = await RecreateAsync(kind);
-        foreach (string tag in (string[])[TagOf(old), TagOf(old, "*"), TagOf(now, "1")])
+        foreach (string tag in (string[])[old.Header("ETag")!, TagOf(old, "*"), TagOf(now, "1")])
         {
             Assert.Equal("BadVersion", (await api.PutAsync(url, "x", $"If-Match: {tag}")).Expect(412)["code"]);
             (await api.SendAsync("DELETE", url, null, $"If-Match: {tag}")).Expect(412);

@@ -190,9 +190,9 @@ public sealed class ZnodeApiTests(SharedServers servers)
         var (api, root, client) = await BeginAsync(kind);
         string url = $"znodes{root}/db";
         var created = (await api.SendAsync("POST", url, Json("""{"data":"één"}"""))).Expect(201);
-        Assert.Equal(("één", "0", "\"0\""), (created["data"], created["version"], created.Header("ETag")));
+        Assert.Equal(("één", "0"), (created["data"], created["version"]));
         Assert.Equal("NodeExists", (await api.SendAsync("POST", url)).Expect(409)["code"]);
-        string unchanged = $"If-None-Match: \"{created.Json["stat"]!["czxid"]}:0\"";
+        string unchanged = $"If-None-Match: {created.Header("ETag")}";
         (await api.GetAsync(url, unchanged)).Expect(304);
 
         var set = (await api.PutAsync(url, "two", "If-Match: \"0\"")).Expect(200);
