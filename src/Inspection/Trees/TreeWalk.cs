@@ -23,7 +23,7 @@ internal sealed class TreeWalk(
     private const int BytesPerName = 48;
     // Each response at a depth allows this many further requests there.
     private const int Growth = 16;
-    private const int ZnodesPerRefill = 128;
+    private const int MinZnodesPerRefill = 128;
 
     // It guards the following fields, which responses change.
     private readonly Lock _gate = new();
@@ -37,10 +37,11 @@ internal sealed class TreeWalk(
     public async IAsyncEnumerable<TreeZnode> ReadAsync(string root)
     {
         Position? next = new Position(new Siblings([root], Parent: null, ParentPath: null, Depth: 0), 0);
-        for (long count = 0; next is { } position; count++)
+        for (int untilRefill = 0; next is { } position; untilRefill--)
         {
-            if (position.Read is null || count % ZnodesPerRefill == 0)
-                Refill(position);
+            // A refill visits all znodes ahead, so it becomes rarer with their number.
+            if (position.Read is null || untilRefill == 0)
+                untilRefill = Math.Max(MinZnodesPerRefill, Refill(position) / 4);
             var listing = await position.Read!;
             position.Siblings.Reads[position.Index] = null;
             lock (_gate)
@@ -51,17 +52,20 @@ internal sealed class TreeWalk(
         }
     }
 
-    private void Refill(Position first)
+    /// <returns>How many znodes ahead are listed or requested.</returns>
+    private int Refill(Position first)
     {
         long bytesBefore = 0;
-        for (Position? next = first; next is { } position;)
+        int count = 0;
+        for (Position? next = first; next is { } position; count++)
         {
             if (position.Read is null && !TryStart(position, bytesBefore))
-                return;
+                break;
             var listing = position.Read!.IsCompletedSuccessfully ? position.Read.Result : null;
             bytesBefore += listing?.Bytes ?? _depths[position.Siblings.Depth].MeanBytes;
             next = position.Next(listing?.Children);
         }
+        return count;
     }
 
     // The znode that is returned next has no bytes before it, and always starts.
