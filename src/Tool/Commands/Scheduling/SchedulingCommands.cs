@@ -87,7 +87,8 @@ internal static class SchedulingCommands
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var progress = new Progress("znodes read");
-        await foreach (var znode in new TreeReader(client) { WithData = true }.ReadAsync(root, cancellationToken))
+        var reader = new TreeReader(client) { WithData = true, Skips = JobReader.IsResult };
+        await foreach (var znode in reader.ReadAsync(root, cancellationToken))
         {
             progress.Add();
             if (znode.Stat is null)
