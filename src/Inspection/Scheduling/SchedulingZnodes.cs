@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
-using Coordination.Client.Recipes;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 
