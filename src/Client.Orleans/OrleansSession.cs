@@ -92,7 +92,7 @@ public sealed class OrleansSession : IAsyncDisposable
 
     /// <summary>Returns each change of some znodes once, in the order of the zxids, also across the loss of silos.</summary>
     /// <remarks>If the log no longer has some, the stream contains <see cref="ZnodeChangeKind.HistoryLost"/> for their path. A slow
-    /// reader costs 1 to 8 MB for each path, and receives the rest from the log. A session can watch 256 paths.</remarks>
+    /// reader costs 1 to 8 MB for each path, and receives the rest from the log.</remarks>
     /// <param name="paths">The znodes. They need not exist.</param>
     /// <param name="fromZxid">The zxid after which the stream starts, such as that of a read; by default when it is first
     /// read.</param>

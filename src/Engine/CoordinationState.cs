@@ -256,12 +256,14 @@ internal sealed class CoordinationState
                 break;
             case EntryKind.SetAcl:
                 var node = NodeAt(change.Path.Span);
+                bool hasSubscriber = UpdateSubscribers.HasSubscriber(change.Path.Span);
+                var before = hasSubscriber ? UpdateSubscribers.AclOf(node) : default;
                 Tree.SetAcl(node, change.Acl.Span, change.Number, header.Zxid);
                 // Setting an ACL changes no zxid of the znode.
                 if (HasPartialEntry)
                     (_unsettledAcls ??= []).Add(node);
-                if (UpdateSubscribers.HasSubscriber(change.Path.Span))
-                    UpdateSubscribers.AclSet(change.Path.Span, node, header);
+                if (hasSubscriber)
+                    UpdateSubscribers.AclSet(change.Path.Span, node, header, before);
                 results.Add(new ChangeResult(change.Path, node.Stat));
                 break;
             case EntryKind.OpenSession:

@@ -23,7 +23,7 @@ internal sealed class UpdateBuffer(MemoryBudget memory) : UpdateSubscriber
             long lag = _batches.TryPeek(out var first) ? Bytes - first.Bytes : 0;
             if (_hasEnded || !memory.HasRoomForLag(_batches.Count, lag))
             {
-                Miss(batch.Zxid);
+                Miss(batch.Zxid, place);
                 return;
             }
             batch.Hold();
@@ -33,7 +33,7 @@ internal sealed class UpdateBuffer(MemoryBudget memory) : UpdateSubscriber
         }
     }
 
-    public override void Miss(long zxid)
+    public override void Miss(long zxid, long place)
     {
         lock (_lock)
         {

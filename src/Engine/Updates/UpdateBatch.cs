@@ -5,10 +5,10 @@ namespace Coordination.Engine.Updates;
 
 /// <summary>The updates of one entry for one watched path. It is stored once, however many watches have yet to send it.</summary>
 /// <remarks>Its creator is the first holder. Its memory counts until each holder has called <see cref="Release"/>.</remarks>
-internal sealed class UpdateBatch(SharedEvents events, long zxid)
+internal sealed class UpdateBatch(SharedEvents events, long zxid, int topLength)
 {
     // This object and its list.
-    private const int Overhead = 112;
+    private const int Overhead = 120;
     // A reference, in a list that can be half empty.
     private const int BytesPerReference = 16;
 
@@ -36,6 +36,35 @@ internal sealed class UpdateBatch(SharedEvents events, long zxid)
             denied = acl;
         }
         return -1;
+    }
+
+    /// <summary>Returns an update as a cache receives it: without the previous data, and by its path alone if the client may not
+    /// read the znode.</summary>
+    /// <returns>Null if the update does not change what the client can read or list.</returns>
+    public ZnodeUpdate? ForCache(int index, Func<ReadOnlySpan<Acl>, bool> mayRead)
+    {
+        var shared = _updates[index];
+        var update = shared.Update;
+        bool isReadable = mayRead(update.Acl);
+        if (update.Kind == ZnodeUpdateKind.AclSet && isReadable == mayRead(shared.PreviousAcl))
+            return null;
+        if (isReadable)
+            return update with { Previous = KnownData.Unknown };
+        // The error of a read shows every client whether the watched znode itself exists.
+        bool isListed = update.Path.Length == topLength || mayRead(shared.ParentAcl);
+        if (!isListed || update.Kind == ZnodeUpdateKind.DataSet)
+            return null;
+        var kind = update.Kind == ZnodeUpdateKind.Deleted ? ZnodeUpdateKind.Deleted : ZnodeUpdateKind.Unreadable;
+        return new ZnodeUpdate(kind, update.Path, zxid, Time: 0, KnownData.Unknown, KnownData.Unknown, Stat: null, Acl: null);
+    }
+
+    /// <summary>Returns the index of the last update that a cache receives; -1 for none.</summary>
+    public int FindLastForCache(Func<ReadOnlySpan<Acl>, bool> mayRead)
+    {
+        int index = Count - 1;
+        while (index >= 0 && ForCache(index, mayRead) is null)
+            index--;
+        return index;
     }
 
     public void Hold() => Interlocked.Increment(ref _holders);
@@ -73,6 +102,12 @@ internal sealed class SharedUpdate(ZnodeUpdate update, long otherBytes)
     private int _holders;
 
     public ZnodeUpdate Update => update;
+
+    /// <summary>The ACL of the znode's parent; null for the root.</summary>
+    public Acl[]? ParentAcl { get; init; }
+
+    /// <summary>The ACL that the update has replaced; null unless it sets the ACL.</summary>
+    public Acl[]? PreviousAcl { get; init; }
 
     public long Bytes { get; } = ZnodeUpdate.Overhead + update.Length + otherBytes;
 

@@ -1,10 +1,11 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
+using Coordination.Protocol;
 
 namespace Coordination.Engine.Updates;
 
-/// <summary>Receives all updates of a znode, or of a znode and its descendants.</summary>
+/// <summary>Receives all updates of an <see cref="UpdateScope"/>.</summary>
 /// <remarks>Its methods are called after an entry is applied, in the order of entries, while the state is locked. So they must not
 /// block.</remarks>
 internal abstract class UpdateSubscriber
@@ -13,8 +14,9 @@ internal abstract class UpdateSubscriber
     /// <param name="place">Their place among the events: see <see cref="SharedEvent.Number"/>.</param>
     public abstract void Take(UpdateBatch batch, long place);
 
-    /// <summary>The updates of an entry did not fit into memory. The subscriber has to read them from the log.</summary>
-    public abstract void Miss(long zxid);
+    /// <summary>The updates of an entry did not fit into memory. The subscriber has to read them from the log, or report the gap
+    /// at their place.</summary>
+    public abstract void Miss(long zxid, long place);
 }
 
 /// <summary>The subscribers to updates, by path. Without any, a change costs one comparison.</summary>
@@ -25,6 +27,7 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<byte[], Group> _ofZnodes = new(ByteSequenceComparer.Instance);
+    private readonly Dictionary<byte[], Group> _ofChildren = new(ByteSequenceComparer.Instance);
     private readonly Dictionary<byte[], Group> _ofTrees = new(ByteSequenceComparer.Instance);
     private readonly PathLengths _lengths = new();
     private readonly List<Group> _withPending = [];
@@ -47,11 +50,11 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
     internal bool HasPending => _withPending.Count > 0;
 
     /// <summary>Adds a subscriber, which receives the updates from the next entry on. The znode need not exist.</summary>
-    public void Add(ReadOnlySpan<byte> path, bool isRecursive, UpdateSubscriber subscriber)
+    public void Add(ReadOnlySpan<byte> path, UpdateScope scope, UpdateSubscriber subscriber)
     {
         lock (_lock)
         {
-            var byPath = Of(isRecursive).GetAlternateLookup<ReadOnlySpan<byte>>();
+            var byPath = Of(scope).GetAlternateLookup<ReadOnlySpan<byte>>();
             if (!byPath.TryGetValue(path, out var group))
             {
                 group = new Group();
@@ -63,11 +66,11 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
         }
     }
 
-    public void Remove(ReadOnlySpan<byte> path, bool isRecursive, UpdateSubscriber subscriber)
+    public void Remove(ReadOnlySpan<byte> path, UpdateScope scope, UpdateSubscriber subscriber)
     {
         lock (_lock)
         {
-            var byPath = Of(isRecursive).GetAlternateLookup<ReadOnlySpan<byte>>();
+            var byPath = Of(scope).GetAlternateLookup<ReadOnlySpan<byte>>();
             if (!byPath.TryGetValue(path, out var group) || !group.Subscribers.Remove(subscriber))
                 return;
             if (group.Subscribers.Count == 0)
@@ -87,11 +90,14 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
     internal void DataSet(ReadOnlySpan<byte> path, Znode node, in EntryHeader header, KnownData before) =>
         Publish(ZnodeUpdateKind.DataSet, path, node, header, DataOf(node), before);
 
-    internal void AclSet(ReadOnlySpan<byte> path, Znode node, in EntryHeader header)
+    internal void AclSet(ReadOnlySpan<byte> path, Znode node, in EntryHeader header, HeldAcl before)
     {
         var data = PreviousDataOf(node);
-        Publish(ZnodeUpdateKind.AclSet, path, node, header, data, data);
+        Publish(ZnodeUpdateKind.AclSet, path, node, header, data, data, before);
     }
+
+    /// <summary>A znode's ACL, for an update that may outlast it.</summary>
+    internal HeldAcl AclOf(Znode? node) => node is null ? default : new(acls.ArrayOf(node.AclId), acls.BytesPerUse(node.AclId));
 
     internal void Deleted(ReadOnlySpan<byte> path, Znode node, in EntryHeader header) =>
         Publish(ZnodeUpdateKind.Deleted, path, node, header, KnownData.None, PreviousDataOf(node));
@@ -110,7 +116,7 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
             foreach (var subscriber in group.Subscribers)
             {
                 if (group.IsIncomplete)
-                    subscriber.Miss(batch.Zxid);
+                    subscriber.Miss(batch.Zxid, place);
                 else
                     subscriber.Take(batch, place);
             }
@@ -126,17 +132,27 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
     // Later sets do not change the result. Without the cast, null would become empty memory.
     private static KnownData DataOf(Znode node) => new(true, node.HasData ? node.ShareData() : (ReadOnlyMemory<byte>?)null);
 
-    private Dictionary<byte[], Group> Of(bool isRecursive) => isRecursive ? _ofTrees : _ofZnodes;
+    private static ReadOnlySpan<byte> ParentOf(ReadOnlySpan<byte> path) =>
+        ZnodePath.ParentOf(path) is { IsEmpty: false } parent ? parent : ZnodePath.Root;
+
+    private Dictionary<byte[], Group> Of(UpdateScope scope) => scope switch
+    {
+        UpdateScope.Znode => _ofZnodes,
+        UpdateScope.Children => _ofChildren,
+        _ => _ofTrees,
+    };
 
     private void Publish(
-        ZnodeUpdateKind kind, ReadOnlySpan<byte> path, Znode node, in EntryHeader header, KnownData data, KnownData previous)
+        ZnodeUpdateKind kind, ReadOnlySpan<byte> path, Znode node, in EntryHeader header, KnownData data, KnownData previous,
+        HeldAcl previousAcl = default)
     {
         if (!HasPending)
             _room = MeasureRoom();
-        var update = new ZnodeUpdate(
-            kind, path.ToArray(), header.Zxid, header.Time, data, previous, node.Stat, acls.ArrayOf(node.AclId));
-        // The array of a value also contains the name.
-        Publish(path, new SharedUpdate(update, node.Name.Length + acls.BytesPerUse(node.AclId)));
+        var (acl, parentAcl) = (AclOf(node), AclOf(node.Parent));
+        var update = new ZnodeUpdate(kind, path.ToArray(), header.Zxid, header.Time, data, previous, node.Stat, acl.Entries);
+        // The array of a value also contains the name. The parent's ACL is counted by the tree, or by the update that removes it.
+        long otherBytes = node.Name.Length + acl.Bytes + previousAcl.Bytes;
+        Publish(path, new SharedUpdate(update, otherBytes) { ParentAcl = parentAcl.Entries, PreviousAcl = previousAcl.Entries });
     }
 
     // Adds an update to the pending ones of all subscribers to the path. Returns whether there are any, which is all that it
@@ -144,13 +160,18 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
     private bool Publish(ReadOnlySpan<byte> path, SharedUpdate? update)
     {
         bool any = Publish(_ofZnodes, path, update);
+        if (_ofChildren.Count > 0)
+        {
+            any |= Publish(_ofChildren, path, update);
+            any |= !ZnodePath.IsRoot(path) && Publish(_ofChildren, ParentOf(path), update);
+        }
         if (_ofTrees.Count == 0)
             return any;
         any |= Publish(_ofTrees, path, update);
         while (!ZnodePath.IsRoot(path))
         {
-            path = ZnodePath.ParentOf(path);
-            any |= Publish(_ofTrees, path.IsEmpty ? ZnodePath.Root : path, update);
+            path = ParentOf(path);
+            any |= Publish(_ofTrees, path, update);
         }
         return any;
     }
@@ -163,7 +184,7 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
             return true;
         if (group.Pending is null)
         {
-            group.Pending = new UpdateBatch(watches.Events, update.Update.Zxid);
+            group.Pending = new UpdateBatch(watches.Events, update.Update.Zxid, path.Length);
             _withPending.Add(group);
         }
         // The first update always has room, so that the watch of a single znode does not suffer from that of a large tree.
@@ -172,6 +193,9 @@ internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
             _used += group.Pending.Add(update);
         return true;
     }
+
+    /// <summary>An ACL, and the share of its memory that an update keeps alive.</summary>
+    internal readonly record struct HeldAcl(Acl[]? Entries, long Bytes);
 
     /// <summary>The subscribers to one path.</summary>
     private sealed class Group

@@ -15,7 +15,7 @@ internal sealed record ZnodeUpdate(
     ZnodeUpdateKind Kind, byte[] Path, long Zxid, long Time, KnownData Data, KnownData Previous, Stat? Stat, Acl[]? Acl)
 {
     /// <summary>The memory of an update beside its <see cref="Length"/>: its objects, and the headers of its arrays.</summary>
-    public const int Overhead = 304;
+    public const int Overhead = 320;
 
     /// <summary>The length of the path and of both values.</summary>
     public long Length => (long)Path.Length + Data.Length + Previous.Length;
@@ -28,6 +28,21 @@ internal enum ZnodeUpdateKind
     Deleted = 2,
     DataSet = 3,
     AclSet = 4,
+
+    /// <summary>Sent to a cache in place of a creation or a new ACL that hides the znode from the client.</summary>
+    Unreadable = 5,
+}
+
+/// <summary>The znodes whose updates a subscriber receives.</summary>
+internal enum UpdateScope
+{
+    Znode,
+
+    /// <summary>A znode and its children.</summary>
+    Children,
+
+    /// <summary>A znode and all its descendants.</summary>
+    Tree,
 }
 
 /// <summary>A znode's data, if it is known.</summary>

@@ -109,10 +109,8 @@ internal sealed class ClientConnection(
             return;
         _session.Unbind(this);
         using (replica.Lock.EnterRead())
-        {
             writes.ConnectionLost();
-            updateWatches.ConnectionLost();
-        }
+        await updateWatches.RemoveAllAsync();
         await watcher.RemoveWatchesAsync();
     }
 

@@ -43,6 +43,9 @@ internal sealed class ConnectionMemory : IMemoryHolder
     /// <summary>The update watches. Guarded by the outbox's gate.</summary>
     public long UpdateWatchBytes { get; set; }
 
+    /// <summary>The number of update watches. Guarded by the outbox's gate.</summary>
+    public int UpdateWatchCount { get; set; }
+
     /// <summary>The buffers of a backup or a search that the client reads chunk by chunk.</summary>
     public long TransferBytes { get; set; }
 

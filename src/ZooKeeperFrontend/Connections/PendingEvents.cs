@@ -66,12 +66,12 @@ internal sealed class PendingEvents
     }
 
     /// <inheritdoc cref="PendingUpdates.Add"/>
-    public void Add(UpdateBatch batch, long place, int watch, Watcher reader)
+    public void Add(UpdateBatch? batch, long place, int watch, Watcher reader, bool isForCache = false)
     {
         if (_hasEnded)
             return;
         Updates ??= new PendingUpdates(reader.MayRead, Written);
-        Updates.Add(batch, place, watch);
+        Updates.Add(batch, place, watch, isForCache);
     }
 
     /// <summary>Returns the memory of the events, or some amount above a limit.</summary>

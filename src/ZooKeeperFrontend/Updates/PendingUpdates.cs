@@ -17,7 +17,7 @@ internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Acti
     // The work of skipping an update that the client may not read, in bytes of output.
     private const int SkipCost = 64;
 
-    private readonly Queue<(UpdateBatch Batch, long Place, int Watch)> _batches = new();
+    private readonly Queue<(UpdateBatch? Batch, long Place, int Watch, bool IsForCache)> _batches = new();
     // The next update of the first batch, and the last one that the client may read. That is null until it is searched for.
     private int _index;
     private int? _lastReadable;
@@ -38,12 +38,16 @@ internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Acti
     /// <summary>The memory that no other connection shares.</summary>
     public long OwnBytes => (long)BytesPerBatch * _batches.Capacity;
 
+    /// <param name="batch">Null to report that the watch of a cache has missed updates.</param>
     /// <param name="place">Not lower than that of the previous batch.</param>
     /// <param name="watch">The client's number of the watch.</param>
-    public void Add(UpdateBatch batch, long place, int watch)
+    /// <param name="isForCache">Whether the updates are sent as <see cref="UpdateBatch.ForCache"/> returns them.</param>
+    public void Add(UpdateBatch? batch, long place, int watch, bool isForCache)
     {
+        _batches.Enqueue((batch, place, watch, isForCache));
+        if (batch is null)
+            return;
         batch.Hold();
-        _batches.Enqueue((batch, place, watch));
         Bytes += batch.Bytes;
         _largest = Math.Max(_largest, batch.Bytes);
     }
@@ -54,14 +58,20 @@ internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Acti
     /// <returns>The work that was done, in the same unit.</returns>
     public int Write(JuteBuffer buffer, int maxBytes, out DeferredResponse? deferred)
     {
-        var (batch, _, watch) = _batches.Peek();
-        _lastReadable ??= batch.FindLast(mayRead);
+        var (batch, _, watch, isForCache) = _batches.Peek();
         deferred = null;
         int work = SkipCost;
+        if (batch is null)
+        {
+            UpdateFrame.WriteHistoryLost(buffer, watch, after: 0);
+            RemoveFirst();
+            return work;
+        }
+        _lastReadable ??= isForCache ? batch.FindLastForCache(mayRead) : batch.FindLast(mayRead);
         while (_index <= _lastReadable)
         {
-            var update = batch[_index];
-            work += mayRead(update.Acl) ? Write(buffer, watch, update, out deferred) : SkipCost;
+            var update = isForCache ? batch.ForCache(_index, mayRead) : IfReadable(batch[_index]);
+            work += update is null ? SkipCost : Write(buffer, watch, update, out deferred);
             _index++;
             if (work >= maxBytes || deferred is not null)
                 break;
@@ -77,6 +87,8 @@ internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Acti
             RemoveFirst();
     }
 
+    private ZnodeUpdate? IfReadable(ZnodeUpdate update) => mayRead(update.Acl) ? update : null;
+
     private int Write(JuteBuffer buffer, int watch, ZnodeUpdate update, out DeferredResponse? deferred)
     {
         deferred = UpdateFrame.Write(buffer, watch, update, isLast: _index == _lastReadable);
@@ -88,8 +100,8 @@ internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Acti
     private void RemoveFirst()
     {
         var batch = _batches.Dequeue().Batch;
-        Bytes -= batch.Bytes;
-        batch.Release();
+        Bytes -= batch?.Bytes ?? 0;
+        batch?.Release();
         _index = 0;
         _lastReadable = null;
         if (_batches.Count > 0)

@@ -16,12 +16,9 @@ namespace Coordination.ZooKeeperFrontend.Updates;
 /// <para>The buffer is bounded. If it overflows, the watch reads the log again.</para>
 /// </remarks>
 internal sealed class UpdateWatch(
-    ClientChannel channel, ConnectionWatcher watcher, int number, byte[] top, bool isRecursive, long after, Replica replica,
-    LogTailReader tail, UpdateHistory history, MemoryBudget memory, FrontendLog log) : UpdateSubscriber
+    ClientChannel channel, ConnectionWatcher watcher, int number, byte[] top, UpdateScope scope, long after, Replica replica,
+    LogTailReader tail, UpdateHistory history, MemoryBudget memory, FrontendLog log) : StreamWatch(top, scope)
 {
-    // The watch, its place among the subscribers, and the tasks of a replay that waits for memory.
-    private const int Overhead = 2560;
-
     private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -53,15 +50,9 @@ internal sealed class UpdateWatch(
 
     private CoordinationState State => replica.State;
 
-    // The subscribers have a copy of the path.
-    private long Bytes => Overhead + (2L * top.Length);
-
-    /// <summary>Starts the watch. The caller holds the replica's lock and the outbox's gate, and no entry is applied in part.
-    /// </summary>
-    public void Start()
+    /// <inheritdoc/>
+    public override void Start()
     {
-        State.UpdateSubscribers.Add(top, isRecursive, this);
-        channel.Memory.UpdateWatchBytes += Bytes;
         if (_sentThrough < 0 || _sentThrough == State.LastZxid)
         {
             _stage = Stage.Live;
@@ -73,17 +64,8 @@ internal sealed class UpdateWatch(
         }
     }
 
-    /// <summary>Removes the watch. The caller holds the replica's lock.</summary>
-    public void Remove()
-    {
-        State.UpdateSubscribers.Remove(top, isRecursive, this);
-        Stop();
-        lock (_outbox.Gate)
-            channel.Memory.UpdateWatchBytes -= Bytes;
-    }
-
-    /// <summary>Sends nothing more.</summary>
-    public void Stop()
+    /// <inheritdoc/>
+    public override void Stop()
     {
         lock (_outbox.Gate)
         {
@@ -94,9 +76,8 @@ internal sealed class UpdateWatch(
         }
     }
 
-    /// <summary>Sends the zxid up to which the client has received all updates, unless it knows. The caller holds the replica's
-    /// lock and the outbox's gate.</summary>
-    public void WriteProgress()
+    /// <inheritdoc/>
+    public override void WriteProgress()
     {
         if (_stage == Stage.Live && _sentThrough < State.LastZxid)
             WriteProgress(State.LastZxid);
@@ -107,7 +88,7 @@ internal sealed class UpdateWatch(
     {
         lock (_outbox.Gate)
         {
-            if (_stage == Stage.Live && KeepsUp())
+            if (_stage == Stage.Live && KeepsUp(channel, memory))
             {
                 _outbox.Events.Add(batch, place, number, watcher);
                 channel.EventsAdded();
@@ -121,13 +102,15 @@ internal sealed class UpdateWatch(
             }
             else
             {
-                Miss(batch.Zxid);
+                FallBehind(batch.Zxid);
             }
         }
     }
 
     /// <inheritdoc/>
-    public override void Miss(long zxid)
+    public override void Miss(long zxid, long place) => FallBehind(zxid);
+
+    private void FallBehind(long zxid)
     {
         lock (_outbox.Gate)
         {
@@ -144,10 +127,6 @@ internal sealed class UpdateWatch(
             }
         }
     }
-
-    // Responses to queued reads fill the outbox before the client can read, and updates must precede them.
-    private bool KeepsUp() => _outbox.Events.Updates is not { } waiting
-        || memory.HasRoomForLag(waiting.Count, _outbox.UnsentOfQueuedReads > 0 ? 0 : waiting.Lag);
 
     private void WriteProgress(long through)
     {
@@ -198,7 +177,7 @@ internal sealed class UpdateWatch(
         catch (LogUnavailableException)
         {
             // Frees the buffer, which the next attempt does not use.
-            Miss(now);
+            FallBehind(now);
             await Task.Delay(_retryDelay, _stopped.Token);
         }
         return false;
@@ -266,7 +245,7 @@ internal sealed class UpdateWatch(
     {
         if (_sentThrough == through)
             return true;
-        var scope = new PastScope(top, isRecursive, watcher.Identities);
+        var scope = new PastScope(Top, Scope == UpdateScope.Tree, watcher.Identities);
         using var lease = memory.LogReads.Open(channel.Memory.Account.Principal);
         try
         {

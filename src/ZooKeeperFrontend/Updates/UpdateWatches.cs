@@ -1,22 +1,36 @@
 using Coordination.Engine;
+using Coordination.Engine.Updates;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Memory;
 using Coordination.ZooKeeperFrontend.Connections;
 using Coordination.ZooKeeperFrontend.Requests;
+using Coordination.ZooKeeperFrontend.Sharing;
 
 namespace Coordination.ZooKeeperFrontend.Updates;
 
 /// <summary>The update watches of a connection, by the numbers that the client has given them.</summary>
-/// <remarks>The caller holds the replica's lock.</remarks>
+/// <remarks>The caller holds the replica's lock, except for <see cref="RemoveAllAsync"/>.</remarks>
 internal sealed class UpdateWatches(
     ClientChannel channel, ConnectionWatcher watcher, Replica replica, LogTailReader tail, UpdateHistory history,
-    MemoryBudget memory, FrontendLog log)
+    MemoryBudget memory, TimeSliceScheduler slices, FrontendLog log)
 {
-    private const int MaxWatches = 256;
-    private const int RemoveMode = -1;
+    private const int GuaranteedWatches = 256;
+    // A ping has a few bytes, so its response and its time under the lock need a limit.
+    private const int MaxProgressPerPing = 1024;
 
-    private Dictionary<int, UpdateWatch>? _watches;
+    private Dictionary<int, LinkedListNode<StreamWatch>>? _watches;
+    // The watches that report their progress, in the order of their turns. The node of a cache's watch is in no list.
+    private LinkedList<StreamWatch>? _turns;
+
+    private enum Mode
+    {
+        Remove = -1,
+        Znode,
+        Tree,
+        CachedChildren,
+        CachedTree,
+    }
 
     /// <summary>Answers a watchFrom, and starts or removes the watch. The response precedes all updates.</summary>
     public void Answer(RequestHeader header, ref JuteReader record)
@@ -26,14 +40,19 @@ internal sealed class UpdateWatches(
         started?.Start();
     }
 
-    /// <summary>Writes how far each watch has come, so that a client that reconnects later does not start from an old zxid. Called
-    /// for each ping, with the outbox's gate held.</summary>
+    /// <summary>Writes how far the watches have come, so that a client that reconnects later does not start from an old zxid.
+    /// Called for each ping, with the outbox's gate held.</summary>
     public void WriteProgress()
     {
-        if (_watches is null)
+        if (_turns is null)
             return;
-        foreach (var watch in _watches.Values)
-            watch.WriteProgress();
+        for (int remaining = Math.Min(_turns.Count, MaxProgressPerPing); remaining > 0; remaining--)
+        {
+            var next = _turns.First!;
+            next.Value.WriteProgress();
+            _turns.Remove(next);
+            _turns.AddLast(next);
+        }
     }
 
     /// <summary>Sends no more updates: nothing may follow the response to closeSession.</summary>
@@ -42,45 +61,84 @@ internal sealed class UpdateWatches(
         if (_watches is null)
             return;
         foreach (var watch in _watches.Values)
-            watch.Stop();
+            watch.Value.Stop();
     }
 
-    public void ConnectionLost()
+    /// <summary>Removes the watches of a lost connection incrementally. The caller holds no lock.</summary>
+    public async ValueTask RemoveAllAsync()
     {
         if (_watches is null)
             return;
-        foreach (var watch in _watches.Values)
-            watch.Remove();
+        foreach (var some in _watches.Values.Chunk(ConnectionWatcher.MaxWatchesPerLock))
+        {
+            using (replica.Lock.EnterRead())
+                Array.ForEach(some, Remove);
+            if (some.Length < ConnectionWatcher.MaxWatchesPerLock)
+                return;
+            await slices.NextSlice();
+            replica.Lock.YieldToWriter();
+        }
     }
 
-    private ErrorCode CarryOut(ref JuteReader record, out UpdateWatch? started)
+    private ErrorCode CarryOut(ref JuteReader record, out StreamWatch? started)
     {
         started = null;
         int number = record.ReadInt();
         var path = record.ReadUtf8();
-        int mode = record.ReadInt();
+        var mode = (Mode)record.ReadInt();
         long after = record.ReadLong();
         _watches ??= [];
-        if (mode == RemoveMode)
+        if (mode == Mode.Remove)
         {
             if (!_watches.Remove(number, out var removed))
                 return ErrorCode.NoWatcher;
-            removed.Remove();
+            Remove(removed);
             return ErrorCode.Ok;
         }
-        if (!ZnodePath.IsValid(path) || mode is not (0 or 1) || _watches.ContainsKey(number))
+        bool isForCache = mode is Mode.CachedChildren or Mode.CachedTree;
+        if (!ZnodePath.IsValid(path) || !Enum.IsDefined(mode) || (isForCache && after != -1) || _watches.ContainsKey(number))
             return ErrorCode.BadArguments;
-        if (_watches.Count >= MaxWatches)
+        // A cache continues with a persistent watch, which is much smaller. The limit leaves room for those before clients are
+        // slowed.
+        if (_watches.Count >= GuaranteedWatches && memory.Used > memory.Shares.Unthrottled)
             return ErrorCode.LimitExceeded;
-        started = new UpdateWatch(
-            channel, watcher, number, path.ToArray(), isRecursive: mode == 1, after, replica, tail, history, memory, log);
-        _watches.Add(number, started);
+        var scope = mode switch
+        {
+            Mode.Znode => UpdateScope.Znode,
+            Mode.CachedChildren => UpdateScope.Children,
+            _ => UpdateScope.Tree,
+        };
+        started = isForCache
+            ? new CacheWatch(channel, watcher, number, path.ToArray(), scope, replica, memory)
+            : new UpdateWatch(channel, watcher, number, path.ToArray(), scope, after, replica, tail, history, memory, log);
+        _watches.Add(number, isForCache ? new(started) : (_turns ??= []).AddLast(started));
+        replica.State.UpdateSubscribers.Add(started.Top, scope, started);
+        Count(started, 1);
         return ErrorCode.Ok;
     }
 
-    public sealed class Factory(Replica replica, LogTailReader tail, UpdateHistory history, MemoryBudget memory, FrontendLog log)
+    private void Remove(LinkedListNode<StreamWatch> node)
+    {
+        var watch = node.Value;
+        node.List?.Remove(node);
+        replica.State.UpdateSubscribers.Remove(watch.Top, watch.Scope, watch);
+        watch.Stop();
+        Count(watch, -1);
+    }
+
+    private void Count(StreamWatch watch, int change)
+    {
+        lock (channel.Outbox.Gate)
+        {
+            channel.Memory.UpdateWatchBytes += change * watch.Bytes;
+            channel.Memory.UpdateWatchCount += change;
+        }
+    }
+
+    public sealed class Factory(
+        Replica replica, LogTailReader tail, UpdateHistory history, MemoryBudget memory, TimeSliceScheduler slices, FrontendLog log)
     {
         public UpdateWatches Create(ClientChannel channel, ConnectionWatcher watcher) =>
-            new(channel, watcher, replica, tail, history, memory, log);
+            new(channel, watcher, replica, tail, history, memory, slices, log);
     }
 }

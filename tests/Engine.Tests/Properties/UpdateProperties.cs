@@ -60,7 +60,8 @@ public sealed class UpdateProperties(ITestOutputHelper output)
     {
         var state = CheckpointRows.Genesis().Load();
         var subscriber = new TestSubscriber();
-        state.UpdateSubscribers.Add(top, isRecursive, subscriber);
+        var scope = isRecursive ? UpdateScope.Tree : UpdateScope.Znode;
+        state.UpdateSubscribers.Add(top, scope, subscriber);
         var results = new List<ChangeResult>();
         foreach (byte[] body in log)
         {
@@ -75,7 +76,7 @@ public sealed class UpdateProperties(ITestOutputHelper output)
                 subscriber.Checked = subscriber.Received.Count;
             }
         }
-        state.UpdateSubscribers.Remove(top, isRecursive, subscriber);
+        state.UpdateSubscribers.Remove(top, scope, subscriber);
         Assert.Equal((0, 0), (state.UpdateSubscribers.Count, state.Watches.Events.Bytes));
         return subscriber.Received;
     }
@@ -125,7 +126,7 @@ public sealed class UpdateProperties(ITestOutputHelper output)
 
         public int Checked { get; set; }
 
-        public override void Miss(long zxid) => Assert.Fail($"the entry {zxid} was missed");
+        public override void Miss(long zxid, long place) => Assert.Fail($"the entry {zxid} was missed");
 
         public override void Take(UpdateBatch batch, long place)
         {

@@ -12,6 +12,8 @@ public sealed class WatchFromTests(OrderingSilo silo)
 {
     private const int ThisZnode = 0;
     private const int AllBelow = 1;
+    private const int CachedChildren = 2;
+    private const int CachedTree = 3;
     private const int End = -1;
     private const long FromNow = -1;
 
@@ -85,7 +87,7 @@ public sealed class WatchFromTests(OrderingSilo silo)
     {
         using var wire = await silo.ConnectWireAsync();
         await wire.SendAsync(
-            ExtensionFrames.WatchFrom(1, 1, "no path", AllBelow, FromNow), ExtensionFrames.WatchFrom(2, 1, "/a", 2, FromNow),
+            ExtensionFrames.WatchFrom(1, 1, "no path", AllBelow, FromNow), ExtensionFrames.WatchFrom(2, 1, "/a", 4, FromNow),
             ExtensionFrames.WatchFrom(3, 1, "/a", AllBelow, FromNow), ExtensionFrames.WatchFrom(4, 1, "/b", AllBelow, FromNow));
         Assert.Equal((1, ErrorCode.BadArguments), await AnswerAsync(wire));
         Assert.Equal((2, ErrorCode.BadArguments), await AnswerAsync(wire));
@@ -120,6 +122,92 @@ public sealed class WatchFromTests(OrderingSilo silo)
         await wire.SendAsync(ExtensionFrames.WatchFrom(2, 2, "/guarded-past", AllBelow, begun));
         Assert.Equal((2, ErrorCode.Ok), await AnswerAsync(wire));
         Assert.Equal(expected, (await ReadUpdatesAsync(wire, 2)).Select(Describe));
+        await writer.CloseSessionAsync();
+    }
+
+    [Theory(Timeout = 180_000)]
+    [InlineData(CachedChildren, "1 TOP - ?,5 TOP/mine ? ?,1 TOP/all 1 ?,5 TOP/all ? ?,4 TOP/all 1 ?,"
+        + "2 TOP/mine ? ?,5 TOP ? ?,2 TOP/all - ?")]
+    [InlineData(CachedTree, "1 TOP - ?,5 TOP/mine ? ?,1 TOP/all 1 ?,1 TOP/all/deep - ?,2 TOP/all/deep - ?,"
+        + "5 TOP/all ? ?,4 TOP/all 1 ?,2 TOP/mine ? ?,5 TOP ? ?,2 TOP/all - ?")]
+    public async Task Cache_learns_only_the_paths_of_unreadable_znodes_that_it_may_list(int mode, string updates)
+    {
+        string top = $"/cached{mode}";
+        AclEntry[] mine = [new(Permissions.All, "auth", "")], all = [new(Permissions.All, "world", "anyone")];
+        await using var writer = await silo.ConnectAsync();
+        await writer.AuthenticateAsync("digest", "writer:secret");
+        using var wire = await silo.ConnectWireAsync();
+        await wire.SendAsync(ExtensionFrames.WatchFrom(1, 1, top, mode, 1), ExtensionFrames.WatchFrom(2, 1, top, mode, FromNow));
+        Assert.Equal((1, ErrorCode.BadArguments), await AnswerAsync(wire));
+        Assert.Equal((2, ErrorCode.Ok), await AnswerAsync(wire));
+
+        await writer.CreateAsync(top, null);
+        await writer.CreateAsync($"{top}/mine", [1], acl: mine);
+        await writer.SetDataAsync($"{top}/mine", [2]);
+        await writer.SetAclAsync($"{top}/mine", mine);
+        await writer.CreateAsync($"{top}/mine/unlisted", [1], acl: mine);
+        await writer.DeleteAsync($"{top}/mine/unlisted");
+        await writer.CreateAsync($"{top}/all", "1"u8.ToArray());
+        await writer.CreateAsync($"{top}/all/deep", null);
+        await writer.DeleteAsync($"{top}/all/deep");
+        await writer.SetAclAsync($"{top}/all", mine);
+        await writer.SetAclAsync($"{top}/all", all);
+        await writer.DeleteAsync($"{top}/mine");
+        await writer.SetAclAsync(top, mine);
+        await writer.CreateAsync($"{top}/unlisted", [1], acl: mine);
+        await writer.DeleteAsync($"{top}/all");
+
+        string[] expected = updates.Replace("TOP", top, StringComparison.Ordinal).Split(',');
+        var received = await ReadUpdatesAsync(wire, expected.Length);
+        Assert.Equal(expected, received.Select(Describe));
+        Assert.All(received, static update => Assert.Equal(update.Data == "?", update.Version is null));
+        await writer.CloseSessionAsync();
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Watch_of_a_slow_cache_ends_before_later_responses()
+    {
+        await using var writer = await silo.ConnectAsync();
+        await writer.CreateAsync("/behind", null);
+        using var wire = await silo.ConnectWireAsync();
+        await wire.SendAsync(ExtensionFrames.WatchFrom(1, 7, "/behind", CachedTree, FromNow));
+        Assert.Equal((1, ErrorCode.Ok), await AnswerAsync(wire));
+        await ReadProgressAsync(wire);
+        for (int i = 0; i < 80; i++)
+            await writer.SetDataAsync("/behind", new byte[500_000]);
+        await wire.SendAsync(Frames.Sync(2, "/"));
+
+        var update = WireUpdate.Read(await wire.ReadReplyAsync());
+        for (int version = 1; update.Kind != WireUpdate.HistoryLost; version++)
+        {
+            Assert.Equal(version, update.Version);
+            update = WireUpdate.Read(await wire.ReadReplyAsync());
+        }
+        Assert.Equal((2, ErrorCode.Ok), await AnswerAsync(wire));
+        await writer.CloseSessionAsync();
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Thousands_of_watches_report_their_progress_in_turns()
+    {
+        const int watches = 2000;
+        await using var writer = await silo.ConnectAsync();
+        using var wire = await silo.ConnectWireAsync();
+        for (int watch = 1; watch <= watches; watch++)
+        {
+            await wire.SendAsync(ExtensionFrames.WatchFrom(watch, watch, "/many", AllBelow, FromNow));
+            Assert.Equal((watch, ErrorCode.Ok), await AnswerAsync(wire));
+            await ReadProgressAsync(wire);
+        }
+        await writer.CreateAsync("/beside-many", null);
+        await wire.SendAsync(Frames.Ping(), Frames.Ping());
+
+        for (int watch = 1; watch <= watches; watch++)
+        {
+            Assert.Equal(watch, (await ReadProgressAsync(wire)).Watch);
+            if (watch == 1024)
+                Assert.Equal((Frames.PingXid, ErrorCode.Ok), await AnswerAsync(wire));
+        }
         await writer.CloseSessionAsync();
     }
 

@@ -34,12 +34,14 @@ public sealed record WireUpdate(int Watch, int Kind, long Zxid)
             return update;
         }
         bool isLast = reader.ReadBool();
-        Assert.True(reader.ReadLong() > 0);
+        long time = reader.ReadLong();
         string path = reader.ReadString()!;
         string data = ReadData(ref reader);
         string previous = ReadData(ref reader);
         int? version = reader.ReadBool() ? ReadVersion(ref reader) : null;
         Assert.Equal(0, reader.Remaining);
+        // Only a report by path alone has no time.
+        Assert.True(time > 0 || (data, previous, version) is ("?", "?", null));
         return update with { IsLast = isLast, Path = path, Data = data, Previous = previous, Version = version };
     }
 

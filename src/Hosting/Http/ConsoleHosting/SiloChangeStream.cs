@@ -96,7 +96,7 @@ internal sealed class SiloChangeStream(
         finally
         {
             using (replica.Lock.EnterRead())
-                replica.State.UpdateSubscribers.Remove(scope.Top, scope.IsRecursive, buffer);
+                replica.State.UpdateSubscribers.Remove(scope.Top, scope.IsRecursive ? UpdateScope.Tree : UpdateScope.Znode, buffer);
             buffer.Clear();
         }
     }
@@ -122,7 +122,7 @@ internal sealed class SiloChangeStream(
             {
                 if (replica.State.HasPartialEntry)
                     continue;
-                replica.State.UpdateSubscribers.Add(scope.Top, scope.IsRecursive, buffer);
+                replica.State.UpdateSubscribers.Add(scope.Top, scope.IsRecursive ? UpdateScope.Tree : UpdateScope.Znode, buffer);
                 return replica.State.LastZxid;
             }
         }
