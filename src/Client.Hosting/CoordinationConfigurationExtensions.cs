@@ -1,8 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Client.Hosting;
 
 /// <summary>Adds configuration that is stored in Coordination or ZooKeeper.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The required parameters differ, so no call is ambiguous.")]
+[SuppressMessage("ApiDesign", "RS0027", Justification = "The required parameters differ, so no call is ambiguous.")]
 public static class CoordinationConfigurationExtensions
 {
     private static readonly TimeSpan _loadTimeout = TimeSpan.FromSeconds(10);
@@ -12,27 +15,37 @@ public static class CoordinationConfigurationExtensions
     /// <c>IOptionsMonitor</c>. While the connection is lost, the last known values remain. On silos, a transaction is one
     /// reload. A znode that the client may not read is logged, and keeps its last value.</summary>
     /// <remarks>
-    /// <para>After a changed ACL or a gap in the silo's log, one reload can cover several transactions. On Apache ZooKeeper, and
-    /// with your own <c>ICoordinationClient</c>, a reload follows when the writes pause. If they never pause, a reload can show a
-    /// part of a transaction. No value changes while the callbacks of a reload run.</para>
-    /// <para>Servers send no event when an ACL hides a znode, so the warning follows the next check. Checks run every 10 to 20
-    /// seconds, or after a second for each 20 znodes if that is longer. The settings of a znode that was never read are
-    /// missing.</para>
+    /// <para>After a reconnect, a changed ACL or slow callbacks, one reload can cover several transactions. On Apache ZooKeeper,
+    /// and with your own <c>ICoordinationClient</c>, the weaker rules of a <see cref="Recipes.ZnodeCache"/> with a watch apply. No
+    /// value changes while the callbacks of a reload run. The settings of a znode that was never read are missing.</para>
     /// <para>Siblings whose names differ only in case are merged with a warning, and a key that both have can get either
     /// value.</para>
     /// </remarks>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="client">The client. The caller disposes it.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
-    /// <param name="loadTimeout">How long the application waits for the first values, 10 seconds by default. After that, it starts
-    /// without them, and they are added as soon as a server responds. After one second, the reason for the wait is logged by the
-    /// client's logger, or written to standard error if it has none.</param>
+    /// <param name="loadTimeout">How long the application waits for the first values, 10 seconds by default. After one second, the
+    /// reason for the wait is logged by the client's logger, or written to standard error if it has none. Zero does not wait, and
+    /// makes the values optional.</param>
+    /// <exception cref="InvalidOperationException">No server has provided the values in time. A builder that is not that of a host
+    /// throws this in <c>Build</c>.</exception>
     public static IConfigurationBuilder AddCoordination(
-        this IConfigurationBuilder builder, ICoordinationClient client, string path, TimeSpan? loadTimeout = null)
+        this IConfigurationBuilder builder, ICoordinationClient client, string path, TimeSpan? loadTimeout = null) =>
+        builder.AddCoordination(client, path, optional: false, loadTimeout);
+
+    /// <summary>Adds the znodes below a path as configuration, with an existing client.</summary>
+    /// <param name="builder">The configuration builder.</param>
+    /// <param name="client">The client. The caller disposes it.</param>
+    /// <param name="path">The root of the configuration. The znode need not exist.</param>
+    /// <param name="optional">Whether the application starts without the values if they do not arrive in time. They are then added
+    /// as soon as a server responds.</param>
+    /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>
+    public static IConfigurationBuilder AddCoordination(
+        this IConfigurationBuilder builder, ICoordinationClient client, string path, bool optional, TimeSpan? loadTimeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(client);
-        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Client = client });
+        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout, optional) { Client = client });
     }
 
     /// <summary>Adds the znodes below a path as configuration, with a connection of its own. That has the transport, the root and
@@ -43,11 +56,21 @@ public static class CoordinationConfigurationExtensions
     /// <param name="builder">The configuration builder.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
     /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>
-    /// <exception cref="InvalidOperationException">The connection string is missing, and the builder is not that of a host.
-    /// </exception>
+    /// <exception cref="InvalidOperationException">The connection string is missing, and the builder is not that of a host. Or no
+    /// server has provided the values in time.</exception>
     /// <exception cref="FormatException">The connection string is invalid.</exception>
     public static IConfigurationBuilder AddCoordination(
-        this IConfigurationBuilder builder, string path, TimeSpan? loadTimeout = null)
+        this IConfigurationBuilder builder, string path, TimeSpan? loadTimeout = null) =>
+        builder.AddCoordination(path, optional: false, loadTimeout);
+
+    /// <summary>Adds the znodes below a path as configuration, with a connection of its own.</summary>
+    /// <param name="builder">The configuration builder.</param>
+    /// <param name="path">The root of the configuration. The znode need not exist.</param>
+    /// <param name="optional">Whether the application starts without the values if they do not arrive in time. They are then added
+    /// as soon as a server responds.</param>
+    /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>
+    public static IConfigurationBuilder AddCoordination(
+        this IConfigurationBuilder builder, string path, bool optional, TimeSpan? loadTimeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var configured = builder as IConfiguration ?? builder.Build();
@@ -56,6 +79,6 @@ public static class CoordinationConfigurationExtensions
         bool mayHaveHost = builder is IConfiguration || builder.Sources.OfType<ChainedConfigurationSource>().Any();
         if (target is null && !mayHaveHost)
             throw new InvalidOperationException(MissingConnection.Describe(path));
-        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Target = target });
+        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout, optional) { Target = target });
     }
 }

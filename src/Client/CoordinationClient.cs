@@ -103,6 +103,11 @@ public sealed class CoordinationClient : ICoordinationClient
 
     internal ChangeWatcher Changes => _changes;
 
+    internal WatchTable Watches => _watches;
+
+    /// <inheritdoc cref="Connecting.CacheEpoch.Token"/>
+    internal CancellationToken CacheEpoch => _context.CacheEpoch.Token;
+
     internal CoordinationClientOptions Options => _context.Options;
 
     internal IClientTransport? Transport => _context.Options.Transport;

@@ -239,8 +239,8 @@ public interface ICoordinationClient : IAsyncDisposable
     /// <param name="fromZxid">Returns the changes after this zxid; <see cref="FromNow"/> for future changes only.</param>
     /// <param name="scope">Whether to watch only the znode, or its descendants, too.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
-    /// <exception cref="CoordinationException">The path is invalid, or the connection already has 256 of these watches
-    /// (<see cref="ErrorCode.LimitExceeded"/>).</exception>
+    /// <exception cref="CoordinationException">The path is invalid, or the server's memory for clients is short and the connection
+    /// already has 256 streams (<see cref="ErrorCode.LimitExceeded"/>).</exception>
     /// <exception cref="AuthenticationFailedException">The servers no longer accept the client's credentials.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     IAsyncEnumerable<ZnodeChange> WatchChangesAsync(

@@ -117,8 +117,19 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
             Log.Waiting(_source.LoadTimeout, cause);
             isReported = true;
         }
+        if (loop.Loaded.IsCompletedSuccessfully)
+            return;
+        string problem = loop.Problem ?? "It has not arrived within loadTimeout";
+        if (!_source.IsOptional)
+        {
+            // A configuration does not dispose a provider whose first load has failed.
+            loop.Dispose();
+            throw new InvalidOperationException(
+                $"cannot read the configuration at {_source.Path} within {limit.TotalSeconds:0.###} s: {problem}. "
+                + "Raise loadTimeout, or pass optional: true to start without it");
+        }
         if (limit > TimeSpan.Zero)
-            Log.StartedWithout(loop.Problem ?? "It has not arrived within loadTimeout");
+            Log.StartedWithout(problem);
         // The application has started without the configuration, so a later failure is only logged.
         _ = loop.Loaded.ContinueWith(
             failed => Log.LoadFailed(failed.Exception!.InnerException!.Message), CancellationToken.None,

@@ -1,6 +1,5 @@
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Recipes;
-using Coordination.Protocol;
 
 namespace Coordination.Client.Hosting;
 
@@ -12,8 +11,6 @@ internal sealed class SettingsLoop : IDisposable
     private readonly Action _reload;
     private readonly CancellationTokenSource _closing = new();
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _failures;
-    private string? _reported;
 
     internal SettingsLoop(ISettingsConnection connection, string root, ConfigurationLog log, Action reload)
     {
@@ -31,25 +28,6 @@ internal sealed class SettingsLoop : IDisposable
 
     public void Dispose() => _closing.Cancel();
 
-    private static async Task FollowAsync(ICoordinationClient client, SettingsTree tree, CancellationToken cancellationToken)
-    {
-        if (client is CoordinationClient own)
-        {
-            // A read-only server has no change stream, but its tree does not change either.
-            if (await own.IsServerReadOnlyAsync(cancellationToken).ConfigureAwait(false))
-            {
-                await tree.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-                tree.Publish();
-            }
-            if (await own.HasAsync(Extension.WatchFrom, cancellationToken).ConfigureAwait(false))
-            {
-                await new StreamedSettings(own, tree).FollowAsync(cancellationToken).ConfigureAwait(false);
-                return;
-            }
-        }
-        await new WatchedSettings(client, tree).FollowAsync(cancellationToken).ConfigureAwait(false);
-    }
-
     private async Task RunAsync(string root, CancellationToken cancellationToken)
     {
         BackgroundRequests.Begin();
@@ -58,56 +36,36 @@ internal sealed class SettingsLoop : IDisposable
         {
             ChrootPath.ToServer(string.Empty, root);
             var client = await _connection.StartAsync(cancellationToken).ConfigureAwait(false);
-            await RepeatAsync(client, new SettingsTree(client, root, _log, Publish), cancellationToken).ConfigureAwait(false);
+            await FollowAsync(client, root, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             _loaded.TrySetCanceled(cancellationToken);
         }
-        catch (Exception failure) when (!Loaded.IsCompleted)
-        {
-            _loaded.SetException(failure);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The application has disposed its client.
-        }
         catch (Exception failure)
         {
-            _log.LoadFailed($"{failure.Message}. The settings keep their last values until the application restarts");
+            _loaded.TrySetException(failure);
         }
     }
 
-    private async Task RepeatAsync(ICoordinationClient client, SettingsTree tree, CancellationToken cancellationToken)
+    private async Task FollowAsync(ICoordinationClient client, string root, CancellationToken cancellationToken)
     {
-        while (true)
+        var tree = new SettingsTree(root, _log);
+        var publish = HandlerQueue.Wrap<CacheUpdate>(update => Publish(tree.Apply(update)))!;
+        var cache = new CacheFollower(client, root, CacheScope.Tree, new CacheOptions
         {
-            try
-            {
-                await FollowAsync(client, tree, cancellationToken).ConfigureAwait(false);
-            }
-            catch (CoordinationException failure) when (
-                Retry.IsTransient(failure) || (Loaded.IsCompleted && failure is not AuthenticationFailedException))
-            {
-                Report(failure);
-            }
-            _failures++;
-            await Retry.DelayAsync(client, _failures, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    // The application's client reports lost connections and sessions.
-    private void Report(CoordinationException failure)
-    {
-        if (failure.Message == _reported || (Retry.IsTransient(failure) && !Retry.IsRejection(failure)))
-            return;
-        _reported = failure.Message;
-        _log.LoadFailed($"{failure.Message}; retrying");
+            WaitsForServer = true,
+            Report = _log.LoadFailed,
+            RereadsSiblingsOf = tree.IsSchedule,
+            Calls = update => [new HandlerCall(root, () => publish(update))],
+        });
+        await using var disposal = cache.ConfigureAwait(false);
+        await cache.StartAsync(cancellationToken).ConfigureAwait(false);
+        await cache.Ended.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private void Publish(IReadOnlyDictionary<string, string?> changes)
     {
-        (_failures, _reported) = (0, null);
         bool hasChanged = Keys.Apply(changes, _log.Unreadable);
         if (hasChanged)
             _reload();

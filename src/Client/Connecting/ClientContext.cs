@@ -25,6 +25,8 @@ internal sealed class ClientContext(
 
     internal ChangeFeeds Feeds { get; } = new();
 
+    internal CacheEpoch CacheEpoch { get; } = new();
+
     internal StateStream States => states;
 
     internal LastZxid LastZxid { get; } = new();
@@ -36,6 +38,19 @@ internal sealed class ClientContext(
     internal ConnectFailures Failures { get; } = new(target.Servers);
 
     internal ClientLog Log => log;
+}
+
+/// <summary>The time in which a client has one connection and the same identities. A cache reads everything again in each epoch.
+/// </summary>
+internal sealed class CacheEpoch
+{
+    private CancellationTokenSource _current = new();
+
+    /// <summary>Cancelled at the end of the current epoch, before any response of the next connection arrives.</summary>
+    internal CancellationToken Token => Volatile.Read(ref _current).Token;
+
+    // The token changes at once. Thousands of caches may react, so they do that on another thread.
+    internal void End() => _ = Interlocked.Exchange(ref _current, new()).CancelAsync();
 }
 
 /// <summary>The highest zxid that a client has received. Only servers that have applied it accept the session.</summary>

@@ -88,6 +88,7 @@ internal sealed class SessionManager : IAsyncDisposable
             .ConfigureAwait(false);
         lock (_gate)
             _credentials.Add(credential);
+        _context.CacheEpoch.End();
     }
 
     internal Credential[] Credentials(ServerAddress server)
@@ -152,6 +153,7 @@ internal sealed class SessionManager : IAsyncDisposable
     internal void Detach(ServerConnection connection)
     {
         var session = connection.Session;
+        _context.CacheEpoch.End();
         _context.Feeds.EndAll();
         lock (_gate)
         {

@@ -12,8 +12,12 @@ internal readonly record struct ChangeBatch(List<ZnodeChange> Changes, long Zxid
 
 /// <summary>Buffers the changes that one watch on one connection receives, until their reader takes them.</summary>
 /// <remarks>If the reader falls too far behind, the feed ends, and the reader requests the changes again.</remarks>
-internal sealed class ChangeFeed(int number, string chroot, string path, long maxBytes)
+internal sealed class ChangeFeed(int number, string chroot, string path, long maxBytes, Action? received)
 {
+    /// <summary>Only a cache receives this kind: a znode that the client may not read was created, or has got such an
+    /// ACL.</summary>
+    internal const ZnodeChangeKind Unreadable = (ZnodeChangeKind)5;
+
     private const int Progress = 0;
     private const int OverheadPerChange = 256;
 
@@ -23,6 +27,7 @@ internal sealed class ChangeFeed(int number, string chroot, string path, long ma
     private List<ZnodeChange> _batch = [];
     private long _batchBytes;
     private long _bytes;
+    private volatile bool _hasEnded;
 
     internal int Number => number;
 
@@ -37,7 +42,22 @@ internal sealed class ChangeFeed(int number, string chroot, string path, long ma
         }
     }
 
-    internal void End() => _batches.Writer.TryComplete();
+    /// <summary>Takes all batches that have arrived; null if the feed has ended, so that some may be missing.</summary>
+    internal List<ChangeBatch>? TakeAll()
+    {
+        var batches = new List<ChangeBatch>();
+        while (_batches.Reader.TryRead(out var batch))
+            batches.Add(batch);
+        Interlocked.Add(ref _bytes, -batches.Sum(static batch => batch.Bytes));
+        return _hasEnded ? null : batches;
+    }
+
+    internal void End()
+    {
+        _hasEnded = true;
+        _batches.Writer.TryComplete();
+        received?.Invoke();
+    }
 
     /// <summary>Processes a record from the server. Called by the thread that reads the connection.</summary>
     internal void Process(int kind, long zxid, ref JuteReader body)
@@ -74,8 +94,8 @@ internal sealed class ChangeFeed(int number, string chroot, string path, long ma
         long queuedBytes = Interlocked.Add(ref _bytes, batch.Bytes) - batch.Bytes;
         if (queuedBytes > maxBytes)
             End();
-        else
-            _batches.Writer.TryWrite(batch);
+        else if (_batches.Writer.TryWrite(batch))
+            received?.Invoke();
     }
 
     private ZnodeChange Read(ZnodeChangeKind kind, long zxid, ref JuteReader body)
@@ -109,9 +129,9 @@ internal sealed class ChangeFeeds
     private readonly ConcurrentDictionary<int, ChangeFeed> _feeds = new();
     private int _last;
 
-    internal ChangeFeed Open(string chroot, string path, long maxBytes)
+    internal ChangeFeed Open(string chroot, string path, long maxBytes, Action? received = null)
     {
-        var feed = new ChangeFeed(Interlocked.Increment(ref _last), chroot, path, maxBytes);
+        var feed = new ChangeFeed(Interlocked.Increment(ref _last), chroot, path, maxBytes, received);
         _feeds[feed.Number] = feed;
         return feed;
     }

@@ -58,10 +58,25 @@ internal sealed class ChangeWatcher(
             }
             finally
             {
-                feeds.Close(feed);
-                requests.SendUnobserved(WatchFromRequest.End(feed.Number));
+                Close(feed);
             }
         }
+    }
+
+    internal ChangeFeed OpenForCache(string path, long maxBytes, Action received) => feeds.Open(chroot, path, maxBytes, received);
+
+    /// <summary>Starts the stream of a cache, which begins now and ends with the connection.</summary>
+    internal ValueTask StartForCacheAsync(ChangeFeed feed, string path, CacheScope scope, CancellationToken cancellationToken)
+    {
+        var mode = scope == CacheScope.Tree ? WatchFromMode.CachedTree : WatchFromMode.CachedChildren;
+        return requests.SendVoidAsync(
+            new WatchFromRequest(feed.Number, chroot, path, mode, ICoordinationClient.FromNow), cancellationToken);
+    }
+
+    internal void Close(ChangeFeed feed)
+    {
+        feeds.Close(feed);
+        requests.SendUnobserved(WatchFromRequest.End(feed.Number));
     }
 
     /// <summary>Starts a watch on the current connection.</summary>
@@ -72,8 +87,9 @@ internal sealed class ChangeWatcher(
         try
         {
             await sessions.WaitForSessionAsync(cancellationToken).ConfigureAwait(false);
+            var mode = scope == ChangeScope.Tree ? WatchFromMode.Tree : WatchFromMode.Znode;
             await requests.SendVoidAsync(
-                new WatchFromRequest(feed.Number, chroot, path, scope, fromZxid), cancellationToken).ConfigureAwait(false);
+                new WatchFromRequest(feed.Number, chroot, path, mode, fromZxid), cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (Exception exception) when (exception is ConnectionLossException or SessionExpiredException or ReadOnlyServerException)
@@ -83,7 +99,8 @@ internal sealed class ChangeWatcher(
         catch (CoordinationException exception) when (exception.Code == ErrorCode.LimitExceeded)
         {
             throw new CoordinationException(
-                exception.Code, exception.Operation, path, "at most 256 watches of changes", "more: watch a tree", exception);
+                exception.Code, exception.Operation, path, "at most 256 change streams while the server's memory is short",
+                "more: watch a tree", exception);
         }
     }
 

@@ -71,23 +71,31 @@ internal sealed class RemoveWatchesRequest(string chroot, string clientPath, Wat
     protected override Nothing Read(ErrorCode error, ref JuteReader body) => default;
 }
 
+/// <summary>The modes of <see cref="WatchFromRequest"/>, with their numbers in the protocol.</summary>
+internal enum WatchFromMode
+{
+    End = -1,
+    Znode,
+    Tree,
+    CachedChildren,
+    CachedTree,
+}
+
 /// <summary>Starts or ends a watch that begins at a zxid: the extension <c>watchFrom</c>.</summary>
 internal sealed class WatchFromRequest : PendingRequest<Nothing>
 {
-    private const int EndsWatch = -1;
-
     private readonly int _number;
     private readonly string _clientPath;
     private readonly string _serverPath;
-    private readonly int _mode;
+    private readonly WatchFromMode _mode;
     private readonly long _after;
 
-    internal WatchFromRequest(int number, string chroot, string clientPath, ChangeScope scope, long after)
+    internal WatchFromRequest(int number, string chroot, string clientPath, WatchFromMode mode, long after)
     {
         _number = number;
         _clientPath = clientPath;
         _serverPath = ChrootPath.ToServer(chroot, clientPath);
-        _mode = (int)scope;
+        _mode = mode;
         _after = after;
     }
 
@@ -95,7 +103,7 @@ internal sealed class WatchFromRequest : PendingRequest<Nothing>
     {
         _number = number;
         _clientPath = _serverPath = string.Empty;
-        _mode = EndsWatch;
+        _mode = WatchFromMode.End;
     }
 
     internal override string Name => "watchFrom";
@@ -112,7 +120,7 @@ internal sealed class WatchFromRequest : PendingRequest<Nothing>
     {
         buffer.WriteInt(_number);
         buffer.WriteString(_serverPath);
-        buffer.WriteInt(_mode);
+        buffer.WriteInt((int)_mode);
         buffer.WriteLong(_after);
     }
 

@@ -41,7 +41,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
 
     [Trait("Length", "long")]
     [Fact]
-    public async Task Configuration_loads_after_start_without_server()
+    public async Task Optional_configuration_loads_after_start_without_server()
     {
         await using var proxy = Network(ServerKind.Silo);
         await using var other = await ConnectAsync(ServerKind.Silo);
@@ -51,7 +51,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         proxy.Refuse();
         await using var client = new CoordinationClient(Options(proxy) with { RequestTimeout = TimeSpan.FromMilliseconds(100) });
         using var configuration = new ConfigurationManager();
-        configuration.AddCoordination(client, path, loadTimeout: TimeSpan.FromSeconds(1));
+        configuration.AddCoordination(client, path, optional: true, loadTimeout: TimeSpan.FromSeconds(1));
         Assert.Null(configuration["timeout"]);
         proxy.Restore();
         await Wait.UntilAsync(() => configuration["timeout"] == "30", "the value arrives");

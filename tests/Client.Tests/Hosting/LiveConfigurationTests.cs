@@ -20,7 +20,7 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
     public void Dispose() => _settings.Dispose();
 
     [Fact]
-    public async Task Transaction_is_one_reload_also_after_a_lost_session()
+    public async Task Transaction_is_one_reload_and_so_is_a_lost_session()
     {
         await using var network = Network(ServerKind.Silo);
         await using var client = await ConnectAsync(Options(network));
@@ -30,6 +30,7 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         using var listening = OnReload(() => seen.Enqueue($"{_settings["a"]} {_settings["z"]}"));
 
         await Task.WhenAll(Enumerable.Range(1, 20).Select(value => SetBothAsync(writer, value)));
+        await Wait.UntilAsync(() => seen.Contains("20 20"));
         network.Refuse();
         await Task.WhenAll(Enumerable.Range(21, 5).Select(value => SetBothAsync(writer, value)));
         await SessionEnder.EndAsync(network, client.Session!);
@@ -37,7 +38,7 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         await writer.DeleteRecursiveAsync(_path);
 
         await Wait.UntilAsync(() => seen.Contains(" "));
-        Assert.Equal([.. Enumerable.Range(1, 25).Select(static value => $"{value} {value}"), " "], seen);
+        Assert.Equal([.. Enumerable.Range(1, 20).Select(static value => $"{value} {value}"), "25 25", " "], seen);
     }
 
     [Fact]
@@ -55,11 +56,14 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         });
         for (int load = 0; load < 5; load++)
         {
-            var first = new TaskCompletionSource<IReadOnlyDictionary<string, string?>>();
-            var tree = new SettingsTree(client, _path, new ConfigurationLog(_path, _log), changes => first.TrySetResult(changes));
-            await using var following = new Running(new StreamedSettings(client, tree).FollowAsync);
-            var values = await Wait.ForAsync(first.Task);
-            Assert.Equal((402, values[$"{_path}/a"]), (values.Count, values[$"{_path}/z"]));
+            var first = new TaskCompletionSource<SettingsSnapshot>();
+            var connection = new SettingsConnection(client, ownsClient: false);
+            var created = new TaskCompletionSource<SettingsLoop>();
+            using var loop = new SettingsLoop(
+                connection, _path, new ConfigurationLog(_path, _log), () => first.TrySetResult(created.Task.Result.Keys.Current));
+            created.SetResult(loop);
+            var values = (await Wait.ForAsync(first.Task)).Values;
+            Assert.Equal((402, values["a"]), (values.Count, values["z"]));
         }
     }
 
@@ -136,6 +140,24 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         Assert.Equal(("0", "0"), (_settings["db"], _settings["db:host"]));
         await client.SetAclAsync($"{_path}/db", [new(Permissions.All, OwnIdentity)]);
         await Wait.UntilAsync(() => _settings["db"] == "1");
+    }
+
+    [Fact]
+    public async Task Start_fails_without_a_server_but_not_without_the_path()
+    {
+        await using var network = Network(ServerKind.Silo);
+        network.Refuse();
+        await using var client = new CoordinationClient(Options(network));
+
+        var failure = Assert.Throws<InvalidOperationException>(
+            () => _settings.AddCoordination(client, _path, TimeSpan.FromSeconds(0.2)));
+        Assert.Contains($"{_path} within 0.2 s", failure.Message);
+        Assert.Contains("optional: true", failure.Message);
+
+        network.Restore();
+        using var empty = new ConfigurationManager();
+        empty.AddCoordination(client, _path, Soon);
+        Assert.Empty(empty.GetChildren());
     }
 
     [Fact]

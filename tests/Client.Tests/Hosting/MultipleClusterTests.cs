@@ -62,7 +62,7 @@ public sealed class MultipleClusterTests(Servers servers) : ClientTest(servers)
         var log = new RecordedLog();
         await using var client = new CoordinationClient(Options(server) with { LoggerFactory = log });
         using var configuration = new ConfigurationManager();
-        configuration.AddCoordination(client, "/conf", TimeSpan.FromSeconds(1.1));
+        configuration.AddCoordination(client, "/conf", optional: true, TimeSpan.FromSeconds(1.1));
         // The messages of the client, and of the configuration before and after the wait.
         Assert.Equal(3, log.Warnings.Count);
         Assert.All(log.Warnings, message => Assert.Contains($"{server}: Connection refused", message));
@@ -73,7 +73,7 @@ public sealed class MultipleClusterTests(Servers servers) : ClientTest(servers)
         try
         {
             configuration["ConnectionStrings:Coordination"] = server;
-            configuration.AddCoordination("/conf", TimeSpan.FromSeconds(1.1));
+            configuration.AddCoordination("/conf", optional: true, TimeSpan.FromSeconds(1.1));
         }
         finally
         {

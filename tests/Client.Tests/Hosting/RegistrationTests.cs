@@ -247,7 +247,7 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         await server.Silo.StopAsync();
         Configure(isOrleans: true);
         _builder.AddCoordinationOrleansClient("Coordination", options => options with { LoggerFactory = _log });
-        Settings.AddCoordination("/conf", TimeSpan.FromSeconds(1));
+        Settings.AddCoordination("/conf", optional: true, TimeSpan.FromSeconds(1));
         await server.Silo.RestartAsync();
         Assert.Contains(_log.Warnings, static warning => warning.Contains("Starting without"));
         await Wait.UntilAsync(() => Settings["timeout"] == "30");

@@ -1,65 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Follows an election without taking part in it.</summary>
 /// <remarks>Works for candidates with <see cref="LeaderLatch"/>, <see cref="LeaderSelector"/>, and their equivalents in Curator.
-/// While the connection is lost, it returns the last known leader, and <see cref="IsStale"/> is true.</remarks>
+/// It follows the rules of <see cref="ZnodeCache"/>. While the connection is lost, it returns the last known leader, and
+/// <see cref="IsStale"/> is true.</remarks>
+[SuppressMessage("ApiDesign", "RS0026", Justification = ZnodeCache.Overloads)]
+[SuppressMessage("ApiDesign", "RS0027", Justification = ZnodeCache.Overloads)]
 public sealed class LeaderObserver : IAsyncDisposable
 {
-    private readonly Action<string?>? _changed;
-    private readonly Lock _gate = new();
-    private ZnodeCache? _cache;
-    private (string Name, string Id)? _leader;
+    private readonly CacheFollower _cache;
+    private volatile KnownLeader? _leader;
 
-    private LeaderObserver(Action<string?>? changed) => _changed = changed;
-
-    /// <summary>The id of the leader; null if there is none.</summary>
-    public string? Leader
+    private LeaderObserver(ICoordinationClient client, string path, Func<string?, Task>? changed)
     {
-        get
+        var candidates = new Candidates(path);
+        _cache = new CacheFollower(client, path, CacheScope.Children, new CacheOptions
         {
-            lock (_gate)
-                return _leader?.Id;
-        }
+            NeedsRoot = true,
+            Published = (update, _) => _leader = candidates.Apply(update),
+            Calls = changed is null ? null : CallsOf(changed, path),
+        });
     }
 
-    /// <summary>Whether the leader may have changed, because the connection was lost.</summary>
-    public bool IsStale => _cache?.IsStale ?? true;
+    /// <summary>The id of the leader; null if there is none, and empty if it <see cref="IsUnreadable"/>.</summary>
+    public string? Leader => IdOf(_leader);
+
+    /// <summary>Whether the id of the leader is unknown, because the client may not read its znode or that of the
+    /// election.</summary>
+    public bool IsUnreadable => _leader is { Id: null };
+
+    /// <summary>Whether the leader may have changed, because the connection was lost or the election has become
+    /// unreadable.</summary>
+    public bool IsStale => _cache.IsStale;
 
     /// <summary>Creates an observer, and waits until the leader is known.</summary>
     /// <param name="client">The client.</param>
     /// <param name="path">The znode of the election.</param>
-    /// <param name="changed">Called with the id of each new leader, or null if there is none. It must return quickly.</param>
+    /// <param name="changed">Called with each new <see cref="Leader"/>; null for no handler.</param>
     /// <param name="cancellationToken">Cancels the wait, and disposes the observer.</param>
+    /// <exception cref="AccessDeniedException">The client may not read the znode of the election.</exception>
+    public static Task<LeaderObserver> StartAsync(
+        ICoordinationClient client, string path, Action<string?>? changed = null, CancellationToken cancellationToken = default) =>
+        StartAsync(client, path, HandlerQueue.Wrap(changed), cancellationToken);
+
+    /// <inheritdoc cref="StartAsync(ICoordinationClient, string, Action{string}, CancellationToken)"/>
+    [OverloadResolutionPriority(1)]
     public static async Task<LeaderObserver> StartAsync(
-        ICoordinationClient client, string path, Action<string?>? changed = null, CancellationToken cancellationToken = default)
+        ICoordinationClient client, string path, Func<string?, Task>? changed, CancellationToken cancellationToken = default)
     {
-        var observer = new LeaderObserver(changed);
-        var known = new SortedDictionary<(long Czxid, string Name), string>();
-        observer._cache = await ZnodeCache.StartAsync(
-            client, path, CacheScope.Children, change => observer.OnChange(known, path, change), cancellationToken).ConfigureAwait(false);
+        var observer = new LeaderObserver(client, path, changed);
+        await observer._cache.StartAsync(cancellationToken).ConfigureAwait(false);
         return observer;
     }
 
-    /// <summary>Stops following the election.</summary>
-    public ValueTask DisposeAsync() => _cache?.DisposeAsync() ?? ValueTask.CompletedTask;
+    /// <summary>Waits until <see cref="Leader"/> reflects the client's earlier writes, like
+    /// <see cref="ZnodeCache.WaitForOwnWritesAsync"/>.</summary>
+    public Task WaitForOwnWritesAsync(CancellationToken cancellationToken = default) =>
+        _cache.WaitForOwnWritesAsync(cancellationToken);
 
-    // The cache raises one event at a time.
-    private void OnChange(SortedDictionary<(long Czxid, string Name), string> known, string path, CacheChange change)
+    /// <summary>Stops following the election.</summary>
+    public ValueTask DisposeAsync() => _cache.DisposeAsync();
+
+    private static string? IdOf(KnownLeader? leader) => leader is null ? null : leader.Id ?? "";
+
+    // The handler can be behind the cache, so it has its own candidates.
+    private static Func<CacheUpdate, IEnumerable<HandlerCall>> CallsOf(Func<string?, Task> changed, string path)
     {
-        string name = change.Path[Math.Min(change.Path.Length, path.Length + 1)..];
-        if (!SequentialName.TryGetNumber(name, out _))
-            return;
-        if (change.Before is { } before)
-            known.Remove((before.Stat.Czxid, name));
-        if (change.Now is { } znode)
-            known[(znode.Stat.Czxid, name)] = znode.Text;
-        (string Name, string Id)? leader = known.Count == 0 ? null : (known.First().Key.Name, known.First().Value);
-        lock (_gate)
+        var candidates = new Candidates(path);
+        KnownLeader? announced = null;
+        return update =>
         {
-            if (leader?.Name == _leader?.Name)
-                return;
-            _leader = leader;
-        }
-        _changed?.Invoke(leader?.Id);
+            var leader = candidates.Apply(update);
+            if (leader == announced)
+                return [];
+            announced = leader;
+            return [new HandlerCall(path, () => changed(IdOf(leader)))];
+        };
     }
 }

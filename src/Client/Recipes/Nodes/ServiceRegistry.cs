@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -7,6 +9,8 @@ namespace Coordination.Client.Recipes;
 /// <typeparam name="T">The metadata of an instance, which is stored as JSON.</typeparam>
 /// <remarks>An instance is an ephemeral znode with its id as the name, below the znode of its service:
 /// <c>/services/worker/worker-7</c>.</remarks>
+[SuppressMessage("ApiDesign", "RS0026", Justification = ZnodeCache.Overloads)]
+[SuppressMessage("ApiDesign", "RS0027", Justification = ZnodeCache.Overloads)]
 public sealed class ServiceRegistry<T>
     where T : class
 {
@@ -51,13 +55,22 @@ public sealed class ServiceRegistry<T>
 
     /// <summary>Follows the instances of a service.</summary>
     /// <param name="service">The name of the service.</param>
-    /// <param name="changed">Called when an instance is added, removed or changed; null for no handler.</param>
+    /// <param name="changed">Called when an instance is added, removed, changed or unreadable; null for no handler.</param>
     /// <param name="cancellationToken">Cancels the wait for the first instances.</param>
+    /// <exception cref="AccessDeniedException">The client may not read the znode of the service.</exception>
+    public Task<ServiceInstances<T>> FollowAsync(
+        string service, Action<CacheChange>? changed = null, CancellationToken cancellationToken = default) =>
+        FollowAsync(service, HandlerQueue.Wrap(changed), cancellationToken);
+
+    /// <inheritdoc cref="FollowAsync(string, Action{CacheChange}, CancellationToken)"/>
+    [OverloadResolutionPriority(1)]
     public async Task<ServiceInstances<T>> FollowAsync(
-        string service, Action<CacheChange>? changed = null, CancellationToken cancellationToken = default) => new(
-        await ZnodeCache.StartAsync(_client, $"{_path}/{service}", CacheScope.Children, changed, cancellationToken)
-            .ConfigureAwait(false),
-        _type);
+        string service, Func<CacheChange, Task>? changed, CancellationToken cancellationToken = default)
+    {
+        var instances = new ServiceInstances<T>(_client, $"{_path}/{service}", _type, changed);
+        await instances.StartAsync(cancellationToken).ConfigureAwait(false);
+        return instances;
+    }
 }
 
 /// <summary>A registered instance. Disposing it removes the instance.</summary>
@@ -79,52 +92,4 @@ public sealed class ServiceRegistration<T> : IAsyncDisposable
 
     /// <summary>Removes the instance.</summary>
     public ValueTask DisposeAsync() => _node.DisposeAsync();
-}
-
-/// <summary>The instances of a service. While the connection is lost, the last known ones are returned.</summary>
-/// <typeparam name="T">The metadata of an instance.</typeparam>
-public sealed class ServiceInstances<T> : IAsyncDisposable
-    where T : class
-{
-    private readonly ZnodeCache _cache;
-    private readonly JsonTypeInfo<T> _type;
-
-    internal ServiceInstances(ZnodeCache cache, JsonTypeInfo<T> type)
-    {
-        _cache = cache;
-        _type = type;
-    }
-
-    /// <summary>Whether the instances may have changed, because the connection was lost.</summary>
-    public bool IsStale => _cache.IsStale;
-
-    /// <summary>The metadata of the instances by id. Instances with invalid data are omitted.</summary>
-    public IReadOnlyDictionary<string, T> Known
-    {
-        get
-        {
-            var known = new Dictionary<string, T>(StringComparer.Ordinal);
-            foreach (var (path, znode) in _cache.Znodes)
-            {
-                if (path.Length > _cache.Path.Length && TryRead(znode) is { } metadata)
-                    known[path[(_cache.Path.Length + 1)..]] = metadata;
-            }
-            return known;
-        }
-    }
-
-    /// <summary>Stops following the service.</summary>
-    public ValueTask DisposeAsync() => _cache.DisposeAsync();
-
-    private T? TryRead(Znode znode)
-    {
-        try
-        {
-            return znode.Data.IsEmpty ? null : znode.FromJson(_type);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }

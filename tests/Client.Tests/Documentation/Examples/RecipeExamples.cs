@@ -84,8 +84,11 @@ internal static class RecipeExamples
     {
         // example: configuration
         var hourly = new VersionedConfiguration<Quota>(client, "/quota/hourly", ExampleJson.Default.Quota);
-        var (quota, version) = await hourly.GetAsync(cancellationToken);
-        Console.WriteLine(quota is null ? "not set" : $"{quota.Cpu} CPUs, version {version}");
+        await using var live = await hourly.FollowAsync(now => Console.WriteLine($"{now?.Cpu} CPUs"), cancellationToken);
+
+        var (quota, version) = live.Current; // Or await hourly.GetAsync().
+        if (!await hourly.TrySetAsync(new Quota((quota?.Cpu ?? 0) + 1), version, cancellationToken))
+            Console.WriteLine("another client has changed the quota");
         var changed = await hourly.UpdateAsync(static old => (old ?? new Quota(1)) with { Cpu = 4 }, cancellationToken);
         // end
         Assert.Equal(4, changed.Cpu);

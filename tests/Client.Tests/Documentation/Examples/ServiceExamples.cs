@@ -10,7 +10,8 @@ internal static class ServiceExamples
         // example: group
         await using var member = await GroupMember.JoinAsync(
             client, "/nodes", "worker-7", "load=0.2"u8.ToArray(),
-            change => Console.WriteLine($"{change.Path} {(change.Now is null ? "left" : "joined or changed")}"), cancellationToken);
+            change => Console.WriteLine($"{change.Path} {(change is { Now: null, IsUnreadable: false } ? "left" : "is a member")}"),
+            cancellationToken);
         member.SetData("load=0.7"u8.ToArray());
         foreach (string id in member.Members.Keys)
             Console.WriteLine(id);

@@ -15,11 +15,14 @@ internal static class WatchingExamples
             client, "/jobs", CacheScope.Tree,
             change => Console.WriteLine($"{change.Path}: {change.Before?.Text ?? "none"} -> {change.Now?.Text ?? "none"}"),
             cancellationToken);
-        foreach (var (path, znode) in jobs.Znodes)
-            Console.WriteLine($"{path} has version {znode.Version}");
-        Console.WriteLine(string.Join(", ", jobs.GetChildren("/jobs")));
-        if (jobs.TryGet("/jobs/daily-clean/timeout", out var timeout))
-            Console.WriteLine(timeout.Text);
+        await client.SetDataAsync("/jobs/daily-clean/timeout", "30", cancellationToken: cancellationToken);
+
+        var snapshot = await jobs.WaitForOwnWritesAsync(cancellationToken); // Or jobs.Snapshot, which does not wait.
+        foreach (string job in snapshot.GetChildren("/jobs"))
+        {
+            if (snapshot.TryGet($"/jobs/{job}/timeout", out var timeout))
+                Console.WriteLine($"{job} has {timeout.Text} s at the zxid {snapshot.Zxid}");
+        }
         // end
         Assert.Equal(["daily-clean"], jobs.GetChildren("/jobs"));
     }
