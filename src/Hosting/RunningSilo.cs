@@ -1,5 +1,8 @@
+using Coordination.Engine.Requests;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Modes;
+using Coordination.Protocol;
+using Coordination.Server.Writing;
 
 namespace Coordination.Hosting;
 
@@ -27,6 +30,15 @@ internal sealed class RunningSilo(IServiceProvider services, Task running, Cance
             return new RunningSilo(started.Task.Result, running, stop);
         await running.ConfigureAwait(false);
         throw new OperationCanceledException(cancellationToken);
+    }
+
+    /// <summary>Ends a session with the same log entry as an expiry. A session that has ended already is no error.</summary>
+    public async Task EndSessionAsync(long session, CancellationToken cancellationToken)
+    {
+        var reply = await services.GetRequiredService<SiloWriter>()
+            .WriteAsync(Caller.Service, new CloseSessionOperation(session, null), cancellationToken).ConfigureAwait(false);
+        if (reply.Error is not (ErrorCode.Ok or ErrorCode.SessionExpired))
+            throw new InvalidOperationException($"cannot end the session 0x{session:x}: {reply.Error}");
     }
 
     public async ValueTask DisposeAsync()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Client;
 using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
@@ -94,6 +95,23 @@ public sealed class TestSilo : IAsyncDisposable
         {
             throw new ArgumentException(exception.Message, exception);
         }
+    }
+
+    /// <summary>Ends the session of one client as if it had expired, and waits until the client has noticed that.</summary>
+    /// <remarks>The client loses its locks, leaderships and ephemeral znodes, and opens a new session.</remarks>
+    /// <param name="client">A client of this silo, over TCP or through Orleans.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidOperationException">The silo is stopped.</exception>
+    /// <exception cref="TimeoutException">The session has continued, so it is not one of this silo.</exception>
+    public async Task EndSessionAsync(ICoordinationClient client, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var running = _running ?? throw new InvalidOperationException("the silo is stopped, so it cannot end a session");
+        var session = await client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
+        await running.EndSessionAsync(session.Id, cancellationToken).ConfigureAwait(false);
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var registration = session.Ended.Register(ended.SetResult);
+        await ended.Task.WaitAsync(2 * session.Timeout, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Stops the silo, and keeps its data for <see cref="RestartAsync"/>. Clients see a server that is down.</summary>

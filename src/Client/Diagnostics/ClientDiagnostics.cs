@@ -66,10 +66,9 @@ internal static class ClientDiagnostics
             activity.SetTag(PortTag, server.Port);
         }
         if (failure is not null)
-        {
-            activity.SetStatus(ActivityStatusCode.Error, failure.Message);
             activity.SetTag(ErrorTag, failure is CoordinationException { Code: var code } ? $"{code}" : failure.GetType().FullName);
-        }
+        if (failure is not null && !IsExpected(failure))
+            activity.SetStatus(ActivityStatusCode.Error, failure.Message);
         var current = Activity.Current;
         activity.Dispose();
         Activity.Current = current;
@@ -102,6 +101,10 @@ internal static class ClientDiagnostics
     }
 
     internal static void JobHangs(string job) => _jobHangs.Add(1, _jobTag.Of(job));
+
+    // These errors are answers about the tree, by which recipes and applications decide what to do next. Timeouts of locks cancel.
+    private static bool IsExpected(Exception failure) => failure is OperationCanceledException
+        or CoordinationException { Code: ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty };
 
     // A custom transport has no address.
     private static void AddServer(ref TagList tags, ServerAddress? server)

@@ -1,3 +1,5 @@
+using Coordination.Client.Diagnostics;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Acquires locks by queuing with ephemeral sequential znodes.</summary>
@@ -31,7 +33,11 @@ internal static class LockQueue
     /// <param name="mayWait">Whether to wait for other contenders.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The znode of the new holder; null if the lock is not free and <paramref name="mayWait"/> is false.</returns>
-    internal static async Task<ContenderNode?> AcquireAsync(
+    internal static Task<ContenderNode?> AcquireAsync(
+        ICoordinationClient client, LockQueueOptions options, bool mayWait, CancellationToken cancellationToken) =>
+        LockActivity.RunAsync(options.Parent, () => QueueAsync(client, options, mayWait, cancellationToken));
+
+    private static async Task<ContenderNode?> QueueAsync(
         ICoordinationClient client, LockQueueOptions options, bool mayWait, CancellationToken cancellationToken)
     {
         var lost = new LostHolders(client, options.Parent, options.IsShared);

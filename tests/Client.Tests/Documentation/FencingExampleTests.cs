@@ -12,7 +12,7 @@ public sealed class FencingExampleTests
             python3 <<'END'
             import sqlite3
             database = sqlite3.connect(':memory:')
-            database.execute("CREATE TABLE fences AS SELECT 'report' AS name, 0 AS token")
+            database.execute("CREATE TABLE fences (name text PRIMARY KEY, token bigint NOT NULL)")
             print(*(database.execute('''{update}''', dict(name='report', token=token)).rowcount for token in (7, 9, 7, 9)))
             END
             """);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Coordination.Client.Recipes;
 using Coordination.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,41 @@ public sealed class TestSiloTests
         int port = FreePort.Take();
         await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--client-port", $"{port}"] });
         Assert.Equal($"127.0.0.1:{port}", silo.ConnectionString);
+    }
+
+    [Fact]
+    public async Task Ended_session_loses_only_the_lead_of_its_client()
+    {
+        await using var silo = await TestSilo.StartAsync();
+        await using var client = await CoordinationClient.ConnectAsync(silo.ConnectionString);
+        await using var other = await CoordinationClient.ConnectAsync(silo.ConnectionString);
+        await using var latch = new LeaderLatch(client, "/master");
+        var (lead, session) = (await latch.LeadAsync(), client.Session!);
+        await using var held = await new DistributedLock(other, "/lock").AcquireAsync();
+        var quota = Recipes.ValueTests.QuotaJson.Default.Quota;
+        await client.BeginTransaction().CheckHeld(lead).Create("/a", "1").SetData("/a", "2").CreateJson("/b", new(1, 1), quota)
+            .SetJson("/b", new(2, 2), quota).CommitAsync();
+
+        await silo.EndSessionAsync(client);
+
+        Assert.Equal((SessionEnd.ServerSaidSo, false, true), (session.End, lead.IsHeld, held.IsHeld));
+        var late = await Assert.ThrowsAsync<TransactionFailedException>(
+            async () => await other.BeginTransaction().CheckHeld(lead).SetData("/a", "3").CommitAsync());
+        Assert.IsType<LockLostException>(late.Reason);
+        Assert.Equal(("2", 2), ((await other.GetDataAsync("/a")).Text, (await other.GetDataAsync("/b")).FromJson(quota)!.Cpu));
+    }
+
+    [Fact]
+    public async Task Constructed_lead_and_lock_are_held_until_they_are_lost_or_released()
+    {
+        using var loss = new CancellationTokenSource();
+        var (lead, held) = (new Leadership("/master/a", 7, loss.Token), new LockHandle("/lock/a"));
+        Assert.Equal((true, 7, "/master/a", true), (lead.IsHeld, lead.FencingToken, lead.Path, held.IsHeld));
+
+        await loss.CancelAsync();
+        await held.DisposeAsync();
+
+        Assert.Equal((false, true, false), (lead.IsHeld, lead.LostToken.IsCancellationRequested, held.IsHeld));
     }
 
     [Fact]

@@ -14,6 +14,37 @@ namespace Coordination.Client.Tests.Operations;
 public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
 {
     [Fact]
+    public async Task Wait_for_a_lock_is_one_activity_and_only_unexpected_errors_fail()
+    {
+        string path = NewPath();
+        var activities = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == CoordinationClient.ActivitySourceName,
+            Sample = static (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            ActivityStopped = activities.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var own = new Activity("own").Start();
+        var ours = activities.Where(activity => activity.TraceId == own.TraceId);
+
+        await using var held = await new DistributedLock(client, $"{path}/lock").AcquireAsync();
+        Assert.Null(await new DistributedLock(client, $"{path}/lock").TryAcquireAsync(Wait.Short));
+
+        var waits = ours.Where(static activity => activity.OperationName == "acquire").ToList();
+        Assert.Equal([true, false], waits.Select(static activity => (bool)activity.GetTagItem("coordination.acquired")!));
+        Assert.All(waits, activity => Assert.Equal(own.SpanId, activity.ParentSpanId));
+        Assert.Contains(
+            ours, activity => activity.ParentSpanId == waits[0].SpanId && activity.GetTagItem("error.type") is "NoNode");
+        Assert.DoesNotContain(ours, static activity => activity.Status == ActivityStatusCode.Error);
+
+        await Assert.ThrowsAnyAsync<CoordinationException>(() => new DistributedLock(client, held.Path).AcquireAsync());
+        Assert.Contains(ours, static activity => activity is { OperationName: "create", Status: ActivityStatusCode.Error });
+        Assert.Contains(ours, static activity => activity is { OperationName: "acquire", Status: ActivityStatusCode.Error });
+    }
+
+    [Fact]
     public async Task Requests_are_traced_and_measured()
     {
         string path = NewPath();
@@ -49,7 +80,7 @@ public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
         Assert.All(ours, activity => Assert.Equal(own.SpanId, activity.ParentSpanId));
         Assert.Equal(path, ours[0].GetTagItem("coordination.path"));
         Assert.Equal(ActivityStatusCode.Unset, ours[1].Status);
-        Assert.Equal(ActivityStatusCode.Error, ours[2].Status);
+        Assert.Equal(ActivityStatusCode.Unset, ours[2].Status);
         Assert.Equal([null, null, "NoNode"], ours.Select(static activity => activity.GetTagItem("error.type")));
         var server = Server(ServerKind.Silo).ClientEndPoint;
         Assert.All(ours, activity =>

@@ -55,7 +55,7 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
         var next = await CallAsync(second, static grain => grain.AcquireLockAsync(Path, Soon));
         Assert.True(next.FencingToken > held.FencingToken);
         var failure = await Assert.ThrowsAsync<TransactionFailedException>(
-            async () => await client.BeginTransaction().CheckHeld(held.Path, held.FencingToken).Create("/late").CommitAsync());
+            async () => await client.BeginTransaction().CheckHeld(held).Create("/late").CommitAsync());
         Assert.IsType<LockLostException>(failure.Reason);
     }
 

@@ -6,6 +6,15 @@ public sealed class Leadership
     private readonly LockHandle _handle;
     private readonly CancellationTokenSource _lost;
 
+    /// <summary>Creates a leadership for a test of your own code. It takes part in no election, and sends no request.</summary>
+    /// <param name="path">The znode of the leadership.</param>
+    /// <param name="fencingToken">The fencing token.</param>
+    /// <param name="lostToken">Simulates the loss of the leadership.</param>
+    public Leadership(string path, long fencingToken = 1, CancellationToken lostToken = default)
+        : this(new LockHandle(path, fencingToken, lostToken), CancellationToken.None)
+    {
+    }
+
     internal Leadership(LockHandle handle, CancellationToken resigned)
     {
         _handle = handle;
@@ -19,8 +28,8 @@ public sealed class Leadership
     /// one.</summary>
     public long FencingToken => _handle.FencingToken;
 
-    /// <summary>The znode of this leadership. Pass it to <see cref="Transaction.CheckHeld(string, long)"/> for writes that must
-    /// fail after the leadership is lost.</summary>
+    /// <summary>The znode of this leadership. Another process can pass it to <see cref="Transaction.CheckHeld(string, long)"/>
+    /// for writes that must fail after the leadership is lost.</summary>
     public string Path => _handle.Path;
 
     /// <summary>Cancelled when the leadership is lost or released.</summary>

@@ -5,6 +5,8 @@ namespace Coordination.Client.Tests.Documentation.Examples;
 /// <summary>What the examples do, and the data that they use.</summary>
 internal static class ExampleWork
 {
+    public static Task TrainAsync(CancellationToken cancellationToken) => Task.Delay(1, cancellationToken);
+
     public static Task CleanAsync(long fencingToken, CancellationToken cancellationToken)
     {
         Assert.True(fencingToken > 0);

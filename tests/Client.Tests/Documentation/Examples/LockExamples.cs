@@ -85,7 +85,7 @@ internal static class LockExamples
 
         await using var lease = await slots.AcquireAsync(cancellationToken);
         using var work = CancellationTokenSource.CreateLinkedTokenSource(lease.LostToken, cancellationToken);
-        await CleanAsync(lease.FencingToken, work.Token);
+        await TrainAsync(work.Token);
         // end
         Assert.True(lease.IsHeld);
     }
