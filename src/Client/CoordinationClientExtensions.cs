@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -7,6 +9,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Shortcuts for text, JSON, whole paths and whole trees.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The required parameters differ, so no call is ambiguous.")]
+[SuppressMessage("ApiDesign", "RS0027", Justification = "The required parameters differ, so no call is ambiguous.")]
 public static class CoordinationClientExtensions
 {
     /// <summary>Creates a znode with UTF-8 text.</summary>
@@ -38,6 +42,17 @@ public static class CoordinationClientExtensions
         this ICoordinationClient client, string path, string text, int version = ICoordinationClient.AnyVersion,
         CancellationToken cancellationToken = default) =>
         client.SetDataAsync(path, Encoding.UTF8.GetBytes(text), version, cancellationToken);
+
+    /// <summary>Reads a znode, and deserializes its data from JSON.</summary>
+    /// <returns>The value, and the version for a write that depends on it.</returns>
+    /// <exception cref="JsonException">The data is not valid JSON for the type.</exception>
+    public static async ValueTask<(T? Value, int Version)> GetJsonAsync<T>(
+        this ICoordinationClient client, string path, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var znode = await client.GetDataAsync(path, cancellationToken).ConfigureAwait(false);
+        return (znode.FromJson(type), znode.Version);
+    }
 
     /// <summary>Sets a znode's data to a value serialized as JSON.</summary>
     public static ValueTask<Stat> SetJsonAsync<T>(
@@ -105,6 +120,14 @@ public static class CoordinationClientExtensions
             await EnsureAsync(client, path[..slash], options, cancellationToken).ConfigureAwait(false);
         await EnsureAsync(client, path, options, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Sets a znode's data to UTF-8 text, or creates the znode with it.</summary>
+    // The argument default must still mean empty data.
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask CreateOrSetAsync(
+        this ICoordinationClient client, string path, string text, CreateOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        client.CreateOrSetAsync(path, Encoding.UTF8.GetBytes(text), options, cancellationToken);
 
     /// <summary>Sets a znode's data, or creates the znode with it.</summary>
     public static async ValueTask CreateOrSetAsync(

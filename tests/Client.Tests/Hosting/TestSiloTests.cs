@@ -37,7 +37,10 @@ public sealed class TestSiloTests
         var late = await Assert.ThrowsAsync<TransactionFailedException>(
             async () => await other.BeginTransaction().CheckHeld(lead).SetData("/a", "3").CommitAsync());
         Assert.IsType<LockLostException>(late.Reason);
-        Assert.Equal(("2", 2), ((await other.GetDataAsync("/a")).Text, (await other.GetDataAsync("/b")).FromJson(quota)!.Cpu));
+        Assert.Equal("2", (await other.GetDataAsync("/a")).Text);
+        await other.CreateOrSetAsync("/c", """{"Cpu":3}""");
+        var (set, created) = (await other.GetJsonAsync("/b", quota), await other.GetJsonAsync("/c", quota));
+        Assert.Equal((2, 1, 3, 0), (set.Value!.Cpu, set.Version, created.Value!.Cpu, created.Version));
     }
 
     [Fact]

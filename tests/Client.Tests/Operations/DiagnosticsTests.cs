@@ -31,9 +31,10 @@ public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
 
         await using var held = await new DistributedLock(client, $"{path}/lock").AcquireAsync();
         Assert.Null(await new DistributedLock(client, $"{path}/lock").TryAcquireAsync(Wait.Short));
+        await using var lease = await new DistributedSemaphore(client, $"{path}/slots", 1).AcquireAsync();
 
         var waits = ours.Where(static activity => activity.OperationName == "acquire").ToList();
-        Assert.Equal([true, false], waits.Select(static activity => (bool)activity.GetTagItem("coordination.acquired")!));
+        Assert.Equal([true, false, true], waits.Select(static activity => (bool)activity.GetTagItem("coordination.acquired")!));
         Assert.All(waits, activity => Assert.Equal(own.SpanId, activity.ParentSpanId));
         Assert.Contains(
             ours, activity => activity.ParentSpanId == waits[0].SpanId && activity.GetTagItem("error.type") is "NoNode");

@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Recipes;
@@ -10,6 +11,7 @@ public sealed class DistributedSemaphore
     private const string Prefix = "lease-";
 
     private readonly ICoordinationClient _client;
+    private readonly string _path;
     private readonly string _leases;
     private readonly DistributedLock _lock;
     private readonly int _count;
@@ -40,7 +42,8 @@ public sealed class DistributedSemaphore
     {
         ArgumentNullException.ThrowIfNull(client);
         _client = client;
-        _leases = ChrootPath.ToServer(string.Empty, path) + "/leases";
+        _path = ChrootPath.ToServer(string.Empty, path);
+        _leases = _path + "/leases";
         _lock = new DistributedLock(client, path + "/locks");
     }
 
@@ -60,7 +63,21 @@ public sealed class DistributedSemaphore
 
     /// <summary>Acquires a lease. Waits as long as necessary, as <see cref="DistributedLock.AcquireAsync"/> does.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
-    public async Task<LockHandle> AcquireAsync(CancellationToken cancellationToken = default)
+    public Task<LockHandle> AcquireAsync(CancellationToken cancellationToken = default) =>
+        LockActivity.RunAsync(_path, () => QueueAsync(cancellationToken));
+
+    /// <summary>Acquires a lease within a timeout.</summary>
+    /// <param name="timeout">The timeout, as for <see cref="DistributedLock.TryAcquireAsync"/>. With <see cref="TimeSpan.Zero"/>,
+    /// the call takes a free lease even if others are waiting.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The lease; null if none was acquired in time.</returns>
+    public Task<LockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => TimedAcquisition.TryAsync(
+        async (mayWait, token) => mayWait
+            ? await AcquireAsync(token).ConfigureAwait(false)
+            : await LockActivity.RunAsync(_path, () => AcquireFreeAsync(token)).ConfigureAwait(false),
+        _client.TimeProvider, timeout, cancellationToken);
+
+    private async Task<LockHandle> QueueAsync(CancellationToken cancellationToken)
     {
         for (int losses = 0; ; losses++)
         {
@@ -82,16 +99,6 @@ public sealed class DistributedSemaphore
                 return lease;
         }
     }
-
-    /// <summary>Acquires a lease within a timeout.</summary>
-    /// <param name="timeout">The timeout, as for <see cref="DistributedLock.TryAcquireAsync"/>. With <see cref="TimeSpan.Zero"/>,
-    /// the call takes a free lease even if others are waiting.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The lease; null if none was acquired in time.</returns>
-    public Task<LockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => TimedAcquisition.TryAsync(
-        async (mayWait, token) => mayWait
-            ? await AcquireAsync(token).ConfigureAwait(false) : await AcquireFreeAsync(token).ConfigureAwait(false),
-        _client.TimeProvider, timeout, cancellationToken);
 
     // A single attempt does not queue for the lock, since its holder may be waiting for long although a lease is free.
     private async Task<LockHandle?> AcquireFreeAsync(CancellationToken cancellationToken)

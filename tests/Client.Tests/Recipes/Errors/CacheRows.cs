@@ -34,7 +34,7 @@ internal static class CacheRows
         await using var instances = await new ServiceRegistry<Quota>(client, trial.Path, ValueTests.QuotaJson.Default.Quota)
             .FollowAsync("all");
 
-        await client.CreateAsync($"{parent}/{name}", "{}");
+        await new AtomicValue(client, $"{parent}/{name}").SetAsync("{}"u8.ToArray());
 
         await Task.WhenAll(
             cache.WaitForOwnWritesAsync(), value.WaitForOwnWritesAsync(), election.WaitForOwnWritesAsync(),

@@ -13,7 +13,8 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
     private const int MaxRequests = 300;
 
     private static readonly Dictionary<string, RecipeRow> _rows =
-        LockRows.All.Concat(DataRows.All).Concat(WrapperRows.All).Append(QuartzRow.Row).ToDictionary(row => row.Name);
+        LockRows.All.Concat(DataRows.All).Concat(CacheRows.All).Concat(WrapperRows.All).Append(QuartzRow.Row)
+            .ToDictionary(row => row.Name);
 
     // These send no request, and start none.
     private static readonly string[] _local =
@@ -22,7 +23,7 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
         "JobSchedule.GetNextTick", "CronSchedule.Parse", "CronSchedule.GetNextTick", "DistributedLockFactory.Get",
         "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick", "CronSchedule.FindTimeZone",
         "QueueItem.AddSuccessor", "RecurringJobServiceCollectionExtensions.AddRecurringJobs", "QueueItem.MarkComplete",
-        "JobTick.MarkComplete",
+        "JobTick.MarkComplete", "CacheSnapshot.TryGet", "CacheSnapshot.GetChildren", "CacheSnapshot.IsUnreadable",
     ];
 
     // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.
