@@ -120,7 +120,7 @@ internal static class RecipeLoads
         {
             await new DistributedQueue(producer, elements, claims).PutAsync(default);
             await WaitAsync(done, 1);
-            await Task.Delay(TimeSpan.FromMilliseconds(200));
+            await Task.Delay(TimeSpan.FromMilliseconds(300));
             return 1;
         };
     }

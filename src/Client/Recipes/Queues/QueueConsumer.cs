@@ -17,14 +17,14 @@ internal sealed class QueueConsumer(DistributedQueue queue)
     internal async Task<QueueItem> TakeAsync(CancellationToken cancellationToken)
     {
         QueueItem? item = null;
-        if (_limit is null && await TryAsync(null).ConfigureAwait(false))
+        if (_limit is null && await LookAsync(null).ConfigureAwait(false))
             return item!;
         await _waitGate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_limit is not null)
-                return await TakeWithLeaseAsync(_limit, cancellationToken).ConfigureAwait(false);
-            await WaitUntilAsync(TryAsync, cancellationToken).ConfigureAwait(false);
+            // With a limit, even the first look can wait for a lease.
+            if (_limit is null || !await LookAsync(null).ConfigureAwait(false))
+                await WaitUntilAsync(LookAsync, cancellationToken).ConfigureAwait(false);
             return item!;
         }
         finally
@@ -32,21 +32,21 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             _waitGate.Release();
         }
 
-        async Task<bool> TryAsync(QueueWait? wait)
+        async Task<bool> LookAsync(QueueWait? wait)
         {
-            item = await TryTakeAsync(wait, lease: null, cancellationToken).ConfigureAwait(false);
+            item = await (_limit is null
+                ? TryTakeAsync(wait, lease: null, cancellationToken)
+                : TryTakeWithinLimitAsync(_limit, wait, cancellationToken)).ConfigureAwait(false);
             return item is not null;
         }
     }
 
     // A consumer of an empty queue must leave the leases to the other queues and users of the limit.
-    private async Task<QueueItem> TakeWithLeaseAsync(DistributedSemaphore limit, CancellationToken cancellationToken)
+    private async Task<QueueItem?> TryTakeWithinLimitAsync(
+        DistributedSemaphore limit, QueueWait? wait, CancellationToken cancellationToken)
     {
-        for (int misses = 0; ; misses = Math.Min(misses + 1, MaxMisses))
+        for (int misses = 0; await WithParentsAsync(HasFreeAsync, cancellationToken).ConfigureAwait(false); misses++)
         {
-            await Retry.DelayAsync(_client, misses, cancellationToken).ConfigureAwait(false);
-            if (!await HasFreeAsync(null).ConfigureAwait(false))
-                await WaitUntilAsync(HasFreeAsync, cancellationToken).ConfigureAwait(false);
             var lease = await limit.AcquireAsync(cancellationToken).ConfigureAwait(false);
             QueueItem? item = null;
             try
@@ -66,10 +66,11 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             if (item is not null && lease.IsHeld)
                 return item;
             await (item?.ReleaseAsync() ?? default).ConfigureAwait(false);
+            await Retry.DelayAsync(_client, Math.Min(misses, MaxMisses), cancellationToken).ConfigureAwait(false);
         }
+        return null;
 
-        Task<bool> HasFreeAsync(QueueWait? wait) =>
-            WithParentsAsync(() => _finder.HasFreeAsync(wait, cancellationToken), cancellationToken);
+        Task<bool> HasFreeAsync() => _finder.HasFreeAsync(wait, cancellationToken);
     }
 
     // No event announces an element that was put before the watches, so the first round looks again.

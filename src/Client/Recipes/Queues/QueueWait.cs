@@ -15,6 +15,9 @@ internal sealed class QueueWait(DistributedQueue queue) : IAsyncDisposable
     // The time within which consumers that compete try a claim. Most of them then receive the first one's claim before their turn.
     private const int MaxJitterMilliseconds = 50;
 
+    // A claim that needs a lease takes several times as long.
+    private const int MaxJitterWithLimitMilliseconds = 250;
+
     private static readonly TimeSpan _minPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan _maxPause = TimeSpan.FromMilliseconds(500);
 
@@ -129,8 +132,9 @@ internal sealed class QueueWait(DistributedQueue queue) : IAsyncDisposable
     {
         lock (_gate)
         {
+            int maxJitter = queue.Options.LimitPath is null ? MaxJitterMilliseconds : MaxJitterWithLimitMilliseconds;
             if (!_hasGap)
-                return TimeSpan.FromMilliseconds(_hasCompetitors ? Random.Shared.Next(MaxJitterMilliseconds) : 0);
+                return TimeSpan.FromMilliseconds(_hasCompetitors ? Random.Shared.Next(maxJitter) : 0);
             _gaps = Math.Min(_gaps + 1, Retry.MaxFailures);
             var pause = SchedulingRules.Backoff(_minPause, _maxPause, _gaps) * (0.5 + Random.Shared.NextDouble() / 2)
                 - RealTime.GetElapsedTime(_lookedAt);
