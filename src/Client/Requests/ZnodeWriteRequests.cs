@@ -39,10 +39,10 @@ internal sealed class CreateRequest : PendingRequest<CreatedZnode>
         : options.HasTimeToLive ? OperationCode.CreateTtl
         : plain;
 
-    internal static void WriteRecord(JuteBuffer buffer, string path, ReadOnlySpan<byte> data, CreateOptions options)
+    internal static void WriteRecord(JuteBuffer buffer, string path, ReadOnlyMemory<byte> data, CreateOptions options)
     {
         buffer.WriteString(path);
-        buffer.WriteBuffer(data);
+        buffer.WriteData(data);
         if (options.Acl is Acl[] acls)
             AclVector.Write(buffer, acls);
         else
@@ -52,7 +52,7 @@ internal sealed class CreateRequest : PendingRequest<CreatedZnode>
             buffer.WriteLong((long)options.TimeToLive!.Value.TotalMilliseconds);
     }
 
-    protected override void WriteBody(JuteBuffer buffer) => WriteRecord(buffer, _serverPath, _data.Span, _options);
+    protected override void WriteBody(JuteBuffer buffer) => WriteRecord(buffer, _serverPath, _data, _options);
 
     protected override CreatedZnode Read(ErrorCode error, ref JuteReader body)
     {
@@ -165,7 +165,7 @@ internal sealed class SetDataRequest : PendingRequest<Stat>
     protected override void WriteBody(JuteBuffer buffer)
     {
         buffer.WriteString(_serverPath);
-        buffer.WriteBuffer(_data.Span);
+        buffer.WriteData(_data);
         buffer.WriteInt(_version);
     }
 

@@ -51,12 +51,12 @@ internal sealed record TransactionOperation(
         string path = ChrootPath.ToServer(chroot, Path);
         if (Options is not null)
         {
-            CreateRequest.WriteRecord(buffer, path, Data.Span, Options);
+            CreateRequest.WriteRecord(buffer, path, Data, Options);
             return;
         }
         buffer.WriteString(path);
         if (Name == SetData)
-            buffer.WriteBuffer(Data.Span);
+            buffer.WriteData(Data);
         buffer.WriteInt(Version);
     }
 }

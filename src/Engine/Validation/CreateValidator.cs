@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
@@ -22,6 +23,9 @@ internal sealed class CreateValidator(ValidationContext context)
         if (modeError != ErrorCode.Ok)
             return modeError;
         ReadOnlySpan<byte> path = create.Path;
+        bool raisesCounter = CopyExtension.TryRemoveCounter(ref path);
+        if (raisesCounter && create.Data.Length != sizeof(int))
+            return ErrorCode.BadArguments;
         if (!path.Contains((byte)'/') || path.Contains((byte)0))
             return ValidationContext.InvalidPathError(create.Path);
         var aclError = context.Normalize(create.Acls, caller, out var acls);
@@ -31,6 +35,9 @@ internal sealed class CreateValidator(ValidationContext context)
         if (!_changes.TryGetZnode(parentPath, out var parent))
             return ErrorCode.NoNode;
         if (!context.Allows(parent.Acls, Permissions.Create, caller))
+            return ErrorCode.NoAuth;
+        // A client with both permissions could also raise the counter by creating and deleting children.
+        if (raisesCounter && !context.Allows(parent.Acls, Permissions.Delete, caller))
             return ErrorCode.NoAuth;
         if (IsSequential(create))
             path = ZnodePath.WithSequence(path, parent.CreatedChildren);
@@ -68,6 +75,8 @@ internal sealed class CreateValidator(ValidationContext context)
             _quotas.Create(path, create.Data.Span, context.Zxid);
         }
         parent.CreatedChildren = unchecked(parent.CreatedChildren + 1);
+        if (raisesCounter)
+            parent.CreatedChildren = Math.Max(parent.CreatedChildren, BinaryPrimitives.ReadInt32BigEndian(create.Data.Span));
         parent.ChildCount++;
         parent.Zxid = context.Zxid;
         _changes.SetZnode(parentPath, parent);

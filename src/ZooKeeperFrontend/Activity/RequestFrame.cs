@@ -26,7 +26,9 @@ internal static class RequestFrame
             return default;
         int length = BinaryPrimitives.ReadInt32BigEndian(frame[start..]);
         var rest = frame[(start + sizeof(int))..];
-        return (uint)length <= (uint)rest.Length ? rest[..length] : default;
+        var path = (uint)length <= (uint)rest.Length ? rest[..length] : default;
+        CopyExtension.TryRemoveType(ref path);
+        return path;
     }
 
     /// <summary>Whether the request asks for a watch. The flag of a read is its last byte.</summary>

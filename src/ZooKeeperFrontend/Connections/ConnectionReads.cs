@@ -223,9 +223,15 @@ internal sealed class ConnectionReads(
     private bool IsSettled(RequestHeader header, JuteReader record) => header.Operation switch
     {
         OperationCode.Ping or OperationCode.Auth or OperationCode.WhoAmI => true,
-        _ when ReadResponse.IsRead(header.Operation) => replica.State.IsSettled(record.ReadUtf8()),
+        _ when ReadResponse.IsRead(header.Operation) => IsSettled(record.ReadUtf8()),
         _ => false,
     };
+
+    private bool IsSettled(ReadOnlySpan<byte> path)
+    {
+        CopyExtension.TryRemoveType(ref path);
+        return replica.State.IsSettled(path);
+    }
 
     // Another client may know already, from another silo, that the znode exists. exists is excluded since it can watch for the
     // creation.

@@ -27,6 +27,7 @@ internal static class ReadResponse
     {
         var path = record.ReadUtf8(out bool isNull);
         bool watch = header.Operation != OperationCode.GetAcl && record.ReadBool();
+        bool withType = header.Operation == OperationCode.Exists && CopyExtension.TryRemoveType(ref path);
         var node = state.Tree.Find(path);
         var error = isNull ? ErrorCode.MarshallingError : Check(header.Operation, path, node, state, identities);
         if (error == ErrorCode.NoAuth && header.Operation == OperationCode.Exists && watcher.SeesAllStats)
@@ -35,6 +36,8 @@ internal static class ReadResponse
         DeferredResponse? rest = null;
         if (error == ErrorCode.Ok)
             rest = WriteResult(buffer, header.Operation, node!, state, identities, maxCopiedBytes);
+        if (error == ErrorCode.Ok && withType)
+            WriteType(buffer, node!.Owner);
         // Only exists can watch a missing znode, for its creation.
         if (watch && (error == ErrorCode.Ok || (error == ErrorCode.NoNode && header.Operation == OperationCode.Exists)))
             state.Watches.Add(KindOf(header.Operation), path, watcher);
@@ -108,6 +111,17 @@ internal static class ReadResponse
         if (operation != OperationCode.GetChildren)
             node.Stat.Write(buffer);
         return null;
+    }
+
+    private static void WriteType(JuteBuffer buffer, long owner)
+    {
+        bool hasTimeToLive = EphemeralType.IsTimeToLive(owner);
+        var mode = hasTimeToLive ? CreateMode.PersistentWithTimeToLive
+            : owner == EphemeralType.Container ? CreateMode.Container
+            : owner == 0 ? CreateMode.Persistent
+            : CreateMode.Ephemeral;
+        buffer.WriteInt((int)mode);
+        buffer.WriteLong(hasTimeToLive ? EphemeralType.TimeToLiveOf(owner) : 0);
     }
 
     private static WatchKind KindOf(OperationCode operation) =>
