@@ -30,6 +30,7 @@ internal static class FailureText
         return string.Join(Separator, messages.Select(message => Cut(message, share)));
     }
 
-    private static string Cut(string text, int length) =>
-        text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
+    /// <summary>Limits the length of a text. An ellipsis ends a text that was cut.</summary>
+    internal static string Cut(string text, int length) =>
+        text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 2]) ? length - 2 : length - 1)] + "…";
 }

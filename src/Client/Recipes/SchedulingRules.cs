@@ -25,7 +25,7 @@ internal static class SchedulingRules
         first.TotalMilliseconds * Math.Pow(2, Math.Min(failures - 1, 62)), (max > first ? max : first).TotalMilliseconds));
 
     /// <summary>The part of an exception's message that is stored.</summary>
-    internal static string Shorten(string message) => message[..Math.Min(message.Length, MaxMessageLength)];
+    internal static string Shorten(string message) => FailureText.Cut(message, MaxMessageLength);
 
     internal static string CheckNameOrPath(string name, string parameter)
     {

@@ -27,7 +27,7 @@ internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool foll
         // A scheduled tick stays among the running ones, so it counts for the overlap, and released instances take it over.
         if (run.Number == 0 || !followsSchedule || retries.Count >= TickRecord.MaxOpen)
             return new JobStep.Write(released, control.With(run), []) { RetryAt = retryAt };
-        string? message = retries.Count < MaxMessages ? run.Message?[..Math.Min(run.Message.Length, MaxMessageLength)] : null;
+        string? message = retries.Count < MaxMessages && run.Message is { } whole ? FailureText.Cut(whole, MaxMessageLength) : null;
         var retry = new WaitingRetry(run with { Message = message }, entry.Started, entry.Attempt, entry.Takeovers);
         return new JobStep.Write(state.Without(entry.Tick), control, []) { Retries = [.. retries, retry], RetryAt = retryAt };
     }

@@ -113,6 +113,10 @@ internal sealed record RunRequest(
 internal sealed record OpenRun(
     DateTimeOffset Tick, long Number, int Failures, DateTimeOffset? RetryAt, string? Message, bool IsCancelled)
 {
+    /// <summary>The message of its result after a cancellation. It keeps the error for which a retry was due.</summary>
+    internal string DescribeCancellation() =>
+        Message is null ? JobControl.CancelledMessage : SchedulingRules.Shorten($"{JobControl.CancelledMessage} after: {Message}");
+
     internal static OpenRun Scheduled(DateTimeOffset tick) => new(tick, 0, 0, null, null, false);
 }
 

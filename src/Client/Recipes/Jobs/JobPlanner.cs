@@ -38,7 +38,7 @@ internal abstract class JobPlanner(JobInstance instance)
                 continue;
             }
             if (run.IsCancelled)
-                return new JobStep.Write(state, control, [entry.ToResult(JobOutcome.Failed, now, JobControl.CancelledMessage)]);
+                return new JobStep.Write(state, control, [entry.ToResult(JobOutcome.Failed, now, run.DescribeCancellation())]);
             int takeovers = entry.Takeovers + (entry.Claim is null ? 0 : 1);
             string? reason = ReasonToAbandon(entry)
                 ?? (takeovers > Options.MaxTakeovers ? "its owner was lost, and the limit of takeovers is reached" : null);

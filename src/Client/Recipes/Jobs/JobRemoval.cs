@@ -86,7 +86,7 @@ internal static class JobRemoval
         foreach (var (entry, run) in runs)
         {
             var end = ranges.Finish(new ResultName(entry.Tick, run.Number), JobOutcome.Failed, nextTick: null);
-            results.Add(entry.ToResult(JobOutcome.Failed, now, JobControl.CancelledMessage) with
+            results.Add(entry.ToResult(JobOutcome.Failed, now, run.DescribeCancellation()) with
             {
                 Owner = entry.Owner is "" ? null : entry.Owner,
                 Run = run.Number,

@@ -81,7 +81,7 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         var (state, control, retries) = (snapshot.State!, snapshot.Control, snapshot.Record.Retries);
         if (retries.FirstOrDefault(retry => retry.Run.IsCancelled && !state.IsRunning(retry.Run.Tick)) is { } cancelled)
         {
-            var result = cancelled.ToEntry().ToResult(JobOutcome.Failed, now, JobControl.CancelledMessage);
+            var result = cancelled.ToEntry().ToResult(JobOutcome.Failed, now, cancelled.Run.DescribeCancellation());
             return new JobStep.Write(state, control, [result with { Run = cancelled.Run.Number, Owner = null }])
             {
                 Retries = [.. retries.Except([cancelled])],
