@@ -51,6 +51,12 @@ internal sealed record ParentAcl(string Path, IReadOnlyList<Acl>? Entries, strin
         return named is null || DerivedAcl.IsOpen(named) || DerivedAcl.IsOpen(Entries) ? Entries : [.. Entries.Union(named)];
     }
 
+    /// <exception cref="OperationException">The client cannot copy the ACL.</exception>
+    public IReadOnlyList<Acl> Copy(string remedy) => Entries ?? throw Failure(remedy);
+
+    public OperationException Failure(string remedy) =>
+        new(FailureKind.AccessDenied, $"the ACL of {Path} cannot be copied to a new znode, because {Problem}; {remedy}");
+
     private static async Task<ParentAcl> OfAsync(string path, ValueTask<ZnodeAcl> reading)
     {
         try

@@ -43,6 +43,9 @@ internal sealed class CommandScope : IAsyncDisposable
 
     public int MaxRequestLength => RequestLimit.Read(Arguments);
 
+    /// <summary>Whether the paths of the command are below the root of its connection string.</summary>
+    public bool HasRoot => ConnectionOptions.Root(Arguments).Length > 0;
+
     /// <summary>Gives a command its action: errors become messages and exit codes.</summary>
     public static void SetAction(Command command, Func<CommandScope, Task<int>> run) =>
         command.SetAction((arguments, _) => RunAsync(arguments, run));

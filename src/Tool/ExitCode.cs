@@ -1,3 +1,5 @@
+using Coordination.Inspection;
+
 namespace Coordination.Tool;
 
 /// <summary>What the program returns; docs/reference/cli.md lists the codes for scripts.</summary>
@@ -18,4 +20,12 @@ internal static class ExitCode
     public const int Interrupted = Signal + 2;
     public const int ClosedPipe = Signal + 13;
     public const int Terminated = Signal + 15;
+
+    public static int Of(FailureKind kind) => kind switch
+    {
+        FailureKind.Invalid => Usage,
+        FailureKind.NotFound => NotFound,
+        FailureKind.AccessDenied => AccessDenied,
+        _ => ConditionFailed,
+    };
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Quotas;
 using Coordination.Tool.Connecting;
@@ -15,6 +16,7 @@ internal sealed record FailureMessage(int ExitCode, string Message)
     public static FailureMessage? Of(Exception exception) => exception switch
     {
         ToolException e => new(e.ExitCode, e.Message),
+        OperationException e => new(Tool.ExitCode.Of(e.Kind), e.Message),
         TransactionFailedException e => Of(e.Reason),
         NoNodeException { Path: "/" } => new(Tool.ExitCode.NotFound, "the root in --servers does not exist"),
         NoNodeException e => new(Tool.ExitCode.NotFound, $"{e.Path} does not exist"),

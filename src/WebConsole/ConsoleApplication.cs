@@ -1,5 +1,6 @@
 using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Api;
+using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Servers;
 using Microsoft.Extensions.Logging;
@@ -19,7 +20,8 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
 
     public async Task HandleAsync(HttpContext http)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, _stopping.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        using var disconnect = http.RequestAborted.Register(timeout.Cancel);
         timeout.CancelAfter(_timeout);
         using var request = new ConsoleRequest(http, _services, timeout);
         bool isApi = new PathString(request.UrlPath).StartsWithSegments("/api");
@@ -28,10 +30,11 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
         ConsoleException failure;
         try
         {
-            await DispatchAsync(request, isApi);
+            await DispatchAsync(request, isApi, disconnect);
             return;
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && timeout.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException
+            && (timeout.IsCancellationRequested || http.RequestAborted.IsCancellationRequested))
         {
             failure = new(Status503ServiceUnavailable, _stopping.IsCancellationRequested
                 ? "The server is stopping. A change may have been applied."
@@ -53,7 +56,7 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
         await _services.Clients.DisposeAsync();
     }
 
-    private async Task DispatchAsync(ConsoleRequest request, bool isApi)
+    private async Task DispatchAsync(ConsoleRequest request, bool isApi, CancellationTokenRegistration disconnect)
     {
         var http = request.Http;
         if (!settings.AllowsRemote && !RequestOrigin.IsLoopback(http))
@@ -66,9 +69,18 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
         if (RequestOrigin.IsCrossSite(http.Request, allowsLinks: true))
             throw new ConsoleException(Status403Forbidden, "The request comes from another web site.");
         var route = Find(request, isApi ? ApiRoutes.All : PageRoutes.All);
-        request.Visitor = request.Visitor with { User = await Logins.FindUserAsync(http, request.Token) };
+        request.Visitor = request.Visitor with { User = await Logins.FindUserAsync(http, request.Token), UsesPages = !isApi };
+        if (route.IsForm && request.Visitor.User is null && http.Request.HasFormContentType
+            && !await FormLogin.TryLogInAsync(request))
+            return;
         Authorize(route.Access, request.Visitor.User, isApi);
         RequestPaths.Check(request.Path, route.PathKind == RoutePath.NewZnode && request.Flag("sequential"));
+        if (route.IsForm)
+        {
+            // At the second click, the browser abandons the first request. Its outcome must be known nevertheless.
+            await request.ReadFieldsAsync();
+            disconnect.Dispose();
+        }
         await route.HandleAsync(request);
     }
 

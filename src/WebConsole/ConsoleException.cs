@@ -1,3 +1,4 @@
+using Coordination.WebConsole.Pages;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Coordination.WebConsole;
@@ -20,10 +21,19 @@ internal sealed class ConsoleException(int status, string message) : Exception(m
     public static ConsoleException? Of(Exception exception) => exception switch
     {
         ConsoleException e => e,
+        OperationException e => new(StatusOf(e.Kind), Display.Sentence(e.Message)),
         TransactionFailedException e => Of(e.Reason),
         CoordinationException e when Describe(e) is var (status, message) => new(status, message) { Code = e.Code },
         BadHttpRequestException e => new(e.StatusCode, e.Message),
         _ => null,
+    };
+
+    private static int StatusOf(FailureKind kind) => kind switch
+    {
+        FailureKind.Invalid => Status400BadRequest,
+        FailureKind.NotFound => Status404NotFound,
+        FailureKind.AccessDenied => Status403Forbidden,
+        _ => Status409Conflict,
     };
 
     private static (int, string) Describe(CoordinationException e) => e switch

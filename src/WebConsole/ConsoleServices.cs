@@ -1,5 +1,6 @@
 using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Servers;
 using Microsoft.Extensions.Logging;
@@ -11,6 +12,7 @@ internal sealed class ConsoleServices(IConsoleServer server, ConsoleSettings set
 {
     private const int MaxScans = 2;
     private const int MaxStreams = 200;
+    private const int MaxLargeForms = 2;
 
     public IConsoleServer Server => server;
 
@@ -23,6 +25,13 @@ internal sealed class ConsoleServices(IConsoleServer server, ConsoleSettings set
     public ChangeAudit Audit { get; } = new(server.AuditsChanges ? null : loggers.CreateLogger("audit"));
 
     public PageRenderer Pages { get; } = new(loggers);
+
+    public Submissions Submissions { get; } = new();
+
+    public ResultMessages Results { get; } = new(settings.CookieKey);
+
+    /// <summary>Limits the large forms without a login that are in memory.</summary>
+    public SemaphoreSlim LargeFormsOfVisitors { get; } = new(MaxLargeForms);
 
     /// <summary>Limits the requests that read a whole subtree, so that clients keep their CPU time.</summary>
     public SemaphoreSlim Scans { get; } = new(MaxScans);

@@ -33,6 +33,9 @@ internal sealed record Route(string Method, string Template, RouteAccess Access,
 
     public RoutePath PathKind { get; init; } = Access == RouteAccess.Change ? RoutePath.Exact : RoutePath.Folder;
 
+    /// <summary>Whether a <see cref="Forms.FormFlow"/> handles it, so that a visitor can log in without losing the form.</summary>
+    public bool IsForm { get; init; }
+
     public bool HasPath => Template.EndsWith(PathParameter, StringComparison.Ordinal);
 
     /// <summary>Returns the path of the znode in a URL, or / if the route has none; null if the URL is another route's.</summary>

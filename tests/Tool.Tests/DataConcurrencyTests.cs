@@ -24,7 +24,8 @@ public sealed class DataConcurrencyTests(Servers servers) : IClassFixture<Server
             if (request.IsWrite(target, OperationCode.Create, OperationCode.Create2))
                 await other.CreateAsync(target, "theirs"u8.ToArray());
         });
-        var run = await ToolRun.RunAsync(relay.Address, command, source, target);
+        string[] options = command == "mv" ? ["--accept-loss"] : [];
+        var run = await ToolRun.RunAsync(relay.Address, [command, source, target, .. options]);
         Expect(4, run);
         Assert.Equal($"coordination: {target} exists already\n", run.Error);
         Assert.Equal($"{target} theirs\n", await ReadAsync(servers[server], target));
@@ -43,7 +44,7 @@ public sealed class DataConcurrencyTests(Servers servers) : IClassFixture<Server
             if (request.IsWrite("/guarded-copy/b", OperationCode.Create, OperationCode.Create2))
                 await other.SetAclAsync("/guarded/a", [new(Permissions.Read | Permissions.Admin, "world", "anyone")]);
         });
-        Expect(0, await ToolRun.RunAsync(relay.Address, "mv", "/guarded", "/guarded-copy"));
+        Expect(0, await ToolRun.RunAsync(relay.Address, "mv", "/guarded", "/guarded-copy", "--accept-loss"));
         Assert.Contains("/a a world:anyone:Read, Admin\n", await ReadAsync(servers[server], "/guarded-copy"));
         Assert.Empty(await ReadAsync(servers[server], "/guarded"));
     }
@@ -62,13 +63,13 @@ public sealed class DataConcurrencyTests(Servers servers) : IClassFixture<Server
             await other.SetDataAsync("/halved/b", "new"u8.ToArray());
             await other.SetAclAsync("/halved-copy/b", [new(Permissions.Read, "world", "anyone")]);
         });
-        var failed = await ToolRun.RunAsync(relay.Address, "mv", "/halved", "/halved-copy");
+        var failed = await ToolRun.RunAsync(relay.Address, "mv", "/halved", "/halved-copy", "--accept-loss");
         Expect(5, failed);
         Assert.Contains("The same command with --resume moves the rest.", failed.Error);
         Assert.Equal("/halved halved\n/halved/b new\n", await ReadAsync(servers[server], "/halved"));
 
         Assert.True((await other.DeleteAsync("/halved-copy/b")).IsOk);
-        Expect(0, await ToolRun.RunAsync(servers[server], "mv", "/halved", "/halved-copy", "--resume"));
+        Expect(0, await ToolRun.RunAsync(servers[server], "mv", "/halved", "/halved-copy", "--resume", "--accept-loss"));
         Assert.Equal("/halved-copy halved\n/halved-copy/a a\n/halved-copy/b new\n", await ReadAsync(servers[server], "/halved-copy"));
         Assert.Empty(await ReadAsync(servers[server], "/halved"));
     }

@@ -14,7 +14,7 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
 
     [Theory]
     [InlineData("cp", "/cp-from /cp-to")]
-    [InlineData("mv", "/mv-from /mv-to")]
+    [InlineData("mv", "/mv-from /mv-to --accept-loss")]
     [InlineData("mirror", "/mirror-from /mirror-to --yes")]
     [InlineData("import", "- <<<'/import-to: import-from\n/import-to/a: a'")]
     public async Task Ctrl_C_after_the_first_write_lets_a_copy_finish(string command, string arguments)
@@ -37,7 +37,8 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
     public async Task Ctrl_C_before_the_first_write_changes_nothing()
     {
         await CreateAsync(Server, "/early-from");
-        Expect(130, await InterruptAsync("mv /early-from /early-to", static request => request.Operation == OperationCode.GetAcl));
+        Expect(130, await InterruptAsync(
+            "mv /early-from /early-to --accept-loss", static request => request.Operation == OperationCode.GetAcl));
         Assert.Empty(await ReadAsync(Server, "/early-to"));
     }
 
@@ -45,7 +46,7 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
     public async Task Second_Ctrl_C_stops_a_copy()
     {
         await CreateAsync(Server, "/twice-from", "/twice-from/a");
-        Expect(130, await InterruptAsync("mv /twice-from /twice-to", IsCreate, signals: 2));
+        Expect(130, await InterruptAsync("mv /twice-from /twice-to --accept-loss", IsCreate, signals: 2));
         Assert.Equal("/twice-from twice-from\n/twice-from/a a\n", await ReadAsync(Server, "/twice-from"));
     }
 

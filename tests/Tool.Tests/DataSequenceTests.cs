@@ -28,7 +28,7 @@ public sealed class DataSequenceTests(Servers servers) : IClassFixture<Servers>
 
         var run = await ToolRun.RunAsync(servers[server], [command, source, target, .. options]);
         Expect(0, run);
-        Assert.Empty(run.Error);
+        Assert.Equal(server == ServerKind.Silo, run.Error.Length == 0);
         Assert.Equal(content.Replace(source, target).Split('\n')[1..], (await ReadAsync(servers[server], target)).Split('\n')[1..]);
         Assert.Equal(4, await NextNumberAsync(server, target));
         Assert.Equal(1, await NextNumberAsync(server, $"{target}/emptied"));
@@ -47,9 +47,9 @@ public sealed class DataSequenceTests(Servers servers) : IClassFixture<Servers>
     [Fact]
     public async Task Import_warns_of_a_large_counter_and_advances_the_others()
     {
-        var run = await ImportAsync(ServerKind.Silo, "/far/a-0005000000: x\n/near/a-0000000005: y\n");
+        var run = await ImportAsync(ServerKind.ZooKeeper, "/far/a-0005000000: x\n/near/a-0000000005: y\n");
         Assert.StartsWith("coordination: warning: the sequence counter of /far is too low: ", run.Error);
-        Assert.Equal(6, await NextNumberAsync(ServerKind.Silo, "/near"));
+        Assert.Equal(6, await NextNumberAsync(ServerKind.ZooKeeper, "/near"));
     }
 
     [Theory]
@@ -62,6 +62,37 @@ public sealed class DataSequenceTests(Servers servers) : IClassFixture<Servers>
         Assert.Contains("/append-only is too low: its ACL does not allow", run.Error);
         Assert.Equal("/append-only  world:anyone:Read, Create\n/append-only/a-0000000005 x world:anyone:Read, Create\n",
             await ReadAsync(servers[server], "/append-only"));
+    }
+
+    [Fact]
+    public async Task Move_deletes_nothing_if_the_other_server_cannot_take_the_counter()
+    {
+        await ImportAsync(ServerKind.Silo, "/busy/a-0005000000: x\n");
+        string[] move = ["mv", "/busy", "/busy", "--to", servers[ServerKind.ZooKeeper]];
+        var run = await ToolRun.RunAsync(servers[ServerKind.Silo], move);
+        Expect(4, run);
+        Assert.Matches("/busy is too low: .*add --accept-loss", run.Error);
+        Assert.NotEmpty(await ReadAsync(servers[ServerKind.Silo], "/busy"));
+
+        Expect(0, await ToolRun.RunAsync(servers[ServerKind.Silo], [.. move, "--resume", "--accept-loss"]));
+        Assert.Empty(await ReadAsync(servers[ServerKind.Silo], "/busy"));
+    }
+
+    [Fact]
+    public async Task Move_deletes_nothing_if_the_other_server_has_no_times_to_live()
+    {
+        await using var target =
+            await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--extended-types-enabled", "false"] });
+        string source = servers[ServerKind.Silo];
+        Expect(0, await ToolRun.RunAsync(source, "txn", "create /leased", "create /leased/a --ttl 1h", "create /leased/a/b"));
+        var run = await ToolRun.RunAsync(source, "mv", "/leased", "/leased", "--to", target.HostAndPort);
+        Expect(4, run);
+        Assert.Contains("allows no time to live", run.Error);
+        Assert.Equal(await ReadAsync(source, "/leased"), await ReadAsync(target.HostAndPort, "/leased"));
+
+        run = await ToolRun.RunAsync(source, "mv", "/leased", "/leased", "--to", target.HostAndPort, "--resume");
+        Expect(4, run);
+        Assert.Contains("/leased/a keep their own type", run.Error);
     }
 
     private async Task<ToolRun> ImportAsync(ServerKind server, string text)

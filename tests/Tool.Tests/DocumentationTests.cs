@@ -7,6 +7,9 @@ namespace Coordination.Tool.Tests;
 public sealed partial class DocumentationTests(Servers servers, CoordinatingServers own)
     : IClassFixture<Servers>, IClassFixture<CoordinatingServers>
 {
+    private const string UnknownTypes = "coordination: warning: the server does not report the types of znodes, so any containers "
+        + "and znodes with a time to live become persistent\n";
+
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
@@ -24,6 +27,7 @@ public sealed partial class DocumentationTests(Servers servers, CoordinatingServ
 
     private static string WithoutVariables(string output)
     {
+        output = output.Replace(UnknownTypes, "");
         string text = Number().Replace(Time().Replace(ClientColumn().Replace(output, ""), "TIME"), "N").Trim('\n');
         // In tables with addresses, the width of the columns differs between runs, too.
         return Address().IsMatch(text) ? Spaces().Replace(Address().Replace(text, "ADDRESS"), "  ") : text;

@@ -147,7 +147,7 @@ public abstract class EverydayCommandTests(string server)
         Assert.True((await client.CreateAsync("/target/moved", [])).IsOk);
         Assert.True((await client.CreateAsync("/target/moved/c", [], CreateMode.Ephemeral)).IsOk);
         Expect(4, await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved"));
-        var failed = await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume");
+        var failed = await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume", "--accept-loss");
         Expect(4, failed);
         Assert.Contains("/moved is complete and unchanged.", failed.Error);
         Assert.Equal(before, await ReadAsync(server, "/moved"));
@@ -155,14 +155,14 @@ public abstract class EverydayCommandTests(string server)
 
         // The deletion fails.
         await SetPermissionsAsync(server, "/moved/a", Permissions.Create | Permissions.Read | Permissions.Admin);
-        failed = await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume");
+        failed = await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume", "--accept-loss");
         Expect(5, failed);
         Assert.Contains("The same command with --resume moves the rest.", failed.Error);
         string expected = before.Replace("/moved", "/target/moved").Replace("/a a\n", "/a a world:anyone:Read, Create, Admin\n");
         Assert.Equal(expected, await ReadAsync(server, "/target/moved"));
 
         await SetPermissionsAsync(server, "/moved/a", Permissions.All);
-        Expect(0, await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume"));
+        Expect(0, await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume", "--accept-loss"));
         Assert.Empty(await ReadAsync(server, "/moved"));
         Assert.Equal(before.Replace("/moved", "/target/moved"), await ReadAsync(server, "/target/moved"));
     }

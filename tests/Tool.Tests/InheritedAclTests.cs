@@ -58,7 +58,10 @@ public sealed class InheritedAclTests(Servers servers) : IClassFixture<Servers>,
         await FailAsync("pass --acl", "create", "/p/a/b", "--parents");
         await FailAsync("pass --acl", "txn", "create /first", "create /p/a");
         await FailAsync("give /p/a an acl in the file", "import", await FileAsync("/first: x\n/p/a: x\n"));
-        await FailAsync("create --parents --acl", "cp", "/source", "/p/a/b");
+        await SucceedAsync("txn", "create /readable --acl sasl:ann:r");
+        await FailAsync("create --parents --acl", "cp", "/readable", "/p/a/b");
+        // The ACL of a copy counts as named, so its parents get it if it allows creating children.
+        await SucceedAsync("cp", "/source", "/p/copied/b");
         await SucceedAsync("txn", "create /first", "create /p/a --acl sasl:ann:cdrwa");
         await SucceedAsync("import", await FileAsync("/p/a: changed\n"));
         await ExpectAsync(Protection, "/p/a");

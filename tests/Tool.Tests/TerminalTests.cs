@@ -24,7 +24,7 @@ public sealed class TerminalTests
         diff all.yaml
         cp /terminal /terminal-copy
         mirror /terminal /terminal-copy --yes
-        mv /terminal-copy /terminal-moved
+        mv /terminal-copy /terminal-moved --accept-loss
         rm -r /terminal-moved --yes
         watch /terminal --count 1
         rm /terminal/a

@@ -4,13 +4,15 @@ using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Server.Fairness;
 using Coordination.ZooKeeperFrontend.Sharing;
 
 namespace Coordination.Hosting.Activity;
 
 /// <summary>The znode in which all silos find the restrictions of clients. Its parent's ACL keeps clients from creating
 /// it.</summary>
-internal sealed class StoredRestrictions(Replica replica, ClientRestrictions restrictions, TimeProvider time, BackgroundTasks tasks)
+internal sealed class StoredRestrictions(
+    Replica replica, ClientRestrictions restrictions, SlowedClients slowed, TimeProvider time, BackgroundTasks tasks)
 {
     private static readonly byte[] _path = [.. "/zookeeper/config/restrictions"u8];
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
@@ -40,6 +42,8 @@ internal sealed class StoredRestrictions(Replica replica, ClientRestrictions res
             var now = time.GetUtcNow();
             List<Restriction> current = [.. _parsed.All.Where(one => one.Until > now)];
             restrictions.Replace([.. current.Select(static one => (one.Client, one.Rate))]);
+            slowed.ForgetLifted((client, reason) =>
+                current.Exists(one => one.Client == client && (one.Rate == 0) == (reason == SlowReason.Block)));
             return (current, version);
         }
     }

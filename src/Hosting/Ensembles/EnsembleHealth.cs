@@ -114,7 +114,7 @@ internal sealed class EnsembleHealth(
 
     private static string Text(TimeSpan time) => $"{(long)time.TotalMilliseconds} ms";
 
-    private IEnumerable<ClusterMember> FindAbsent() =>
+    public override IEnumerable<ClusterMember> FindAbsent() =>
         cluster.Members.Where(member => cluster.Silos.All(silo => silo.Number != member.Id));
 
     private string? ObstacleOf(MemberStatus status) =>

@@ -1,3 +1,4 @@
+using Coordination.Server.Cluster;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
@@ -30,6 +31,9 @@ internal class ModeHealth(CommitMetrics commits)
     public virtual string HowToStart(int silo) => "Start it, or another silo.";
 
     public virtual bool IsExpected(int silo) => true;
+
+    /// <summary>The members of an ensemble whose silos are not registered.</summary>
+    public virtual IEnumerable<ClusterMember> FindAbsent() => [];
 
     /// <summary>Returns the flushes since the last call with their average time in ms, and measures the links.</summary>
     /// <param name="count">The number of commits since then.</param>

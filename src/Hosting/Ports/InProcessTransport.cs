@@ -12,7 +12,7 @@ namespace Coordination.Hosting.Ports;
 /// <summary>Connects a client of the console to the frontend through pipes. The connection has the address and the identities of
 /// the console's visitor, so ACLs, the audit log and the history treat the visitor as any other client.</summary>
 internal sealed class InProcessTransport(
-    ConnectionHandler frontend, IPEndPoint visitor, Identity[] identities, int maxFrameLength)
+    ConnectionHandler frontend, IPEndPoint visitor, Identity[] identities, int maxFrameLength, bool isOperator = false)
     : IClientTransport
 {
     public string Name => "this silo";
@@ -24,7 +24,7 @@ internal sealed class InProcessTransport(
         var connection = new Connection(
             new PipeOptions(pauseWriterThreshold: capacity, resumeWriterThreshold: capacity / 2, useSynchronizationContext: false))
         {
-            RemoteEndPoint = new ConsoleEndPoint(visitor),
+            RemoteEndPoint = new ConsoleEndPoint(visitor) { IgnoresRestrictedAddress = isOperator },
         };
         connection.Features.Set(new VerifiedIdentities(identities));
         ThreadPool.UnsafeQueueUserWorkItem(opened => _ = opened.ServeAsync(frontend), connection, preferLocal: false);
@@ -103,6 +103,8 @@ internal sealed class InProcessTransport(
 /// distinct.</summary>
 internal sealed class ConsoleEndPoint(IPEndPoint visitor) : IPEndPoint(visitor.Address, visitor.Port), IInProcessEndPoint
 {
+    public bool IgnoresRestrictedAddress { get; init; }
+
     public override bool Equals(object? comparand) => ReferenceEquals(this, comparand);
 
     public override int GetHashCode() => RuntimeHelpers.GetHashCode(this);

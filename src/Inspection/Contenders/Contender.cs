@@ -15,6 +15,9 @@ internal sealed record Contender(
     /// <summary>Whether it is not the first in the queue, but the first of its recipe: see <see cref="RecipeConflict"/>.</summary>
     public bool MayHold { get; init; }
 
+    /// <summary>The lock delay of a holder, or the delay of a lost holder for which this client waits; zero for none.</summary>
+    public TimeSpan Delay { get; init; }
+
     /// <summary>The session of the client; 0 if the znode is not ephemeral.</summary>
     public long Session => Stat.EphemeralOwner;
 }

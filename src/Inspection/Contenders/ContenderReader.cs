@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Coordination.Inspection.Trees;
 
 namespace Coordination.Inspection.Contenders;
@@ -17,6 +18,7 @@ internal sealed class ContenderReader(
 
     private readonly List<(string Parent, string Name, RecipeKind Kind)> _found = [];
     private readonly List<Semaphore> _semaphores = [];
+    private readonly List<(string Parent, LockDelayMarker Marker)> _markers = [];
 
     /// <summary>Reads what there is below a path, sorted by path; holders come first.</summary>
     /// <exception cref="NoNodeException">The path does not exist.</exception>
@@ -44,10 +46,12 @@ internal sealed class ContenderReader(
         var queues = (await ReadZnodesAsync(cancellationToken)).ToLookup(static contender => contender.Path);
         var semaphores = _semaphores.Where(semaphore => queues.Contains(semaphore.Leases)).ToList();
         var parts = semaphores.SelectMany(static semaphore => new[] { semaphore.Leases, semaphore.Queue }).ToHashSet();
+        var markers = _markers.ToLookup(static one => one.Parent, static one => one.Marker);
         return
         [
             .. semaphores.SelectMany(semaphore => semaphore.Contenders(queues))
-                .Concat(queues.Where(queue => !parts.Contains(queue.Key)).SelectMany(MarkAllHolders))
+                .Concat(queues.Where(queue => !parts.Contains(queue.Key))
+                    .SelectMany(queue => ApplyDelays([.. MarkAllHolders(queue)], markers[queue.Key])))
                 .OrderBy(static contender => contender.Path, StringComparer.Ordinal),
         ];
     }
@@ -72,7 +76,9 @@ internal sealed class ContenderReader(
             string name = Paths.Name(path);
             if (Paths.Parent(path) is not { } parent)
                 continue;
-            if (RecipeName.KindOf(name) is { } kind)
+            if (LockDelayMarker.TryParse(name, out var marker))
+                _markers.Add((parent, marker));
+            else if (RecipeName.KindOf(name) is { } kind)
                 _found.Add((parent, name, kind));
             else if (path.EndsWith(KazooQueue, StringComparison.Ordinal))
                 _semaphores.Add(new Semaphore(path[..^KazooQueue.Length], path[..^KazooQueue.Length], path));
@@ -101,6 +107,24 @@ internal sealed class ContenderReader(
         return await PermittedReads.DataAsync(client, path, cancellationToken) is { } znode
             ? new Contender(found.Parent, found.Kind, IsHolder: false, path, znode.Stat, znode.Data)
             : null;
+    }
+
+    /// <summary>A marker without its holder makes the next clients wait. They delete it when they get the lock.</summary>
+    private static IEnumerable<Contender> ApplyDelays(List<Contender> queue, IEnumerable<LockDelayMarker> markers)
+    {
+        var lost = markers.Where(marker => !queue.Exists(contender => Owns(contender, marker))).ToList();
+        foreach (var contender in queue)
+        {
+            var own = markers.FirstOrDefault(marker => Owns(contender, marker)).Delay;
+            var awaited = lost.Where(marker => !(marker.IsShared && contender.Kind == RecipeKind.Read))
+                .Select(static marker => marker.Delay).DefaultIfEmpty().Max();
+            yield return !contender.IsHolder ? contender
+                : own == TimeSpan.Zero && awaited > TimeSpan.Zero ? contender with { IsHolder = false, Delay = awaited }
+                : contender with { Delay = own };
+        }
+
+        static bool Owns(Contender contender, LockDelayMarker marker) =>
+            Paths.Name(contender.Znode).StartsWith(marker.Holder, StringComparison.Ordinal);
     }
 
     /// <summary>Also marks the clients that hold the lock if they ignore other recipes, unless all holders only read.</summary>

@@ -1,3 +1,5 @@
+using Coordination.Client;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Inspection.Times;
 
@@ -10,6 +12,9 @@ namespace Coordination.Inspection.Scheduling;
 /// <param name="To">Its end.</param>
 internal sealed record JobCommand(string Action, string Tick = "", string From = "", string To = "")
 {
+    private const int MaxQuietFill = 100;
+    private const int MaxCountedTicks = 100_000;
+
     public static string[] Actions { get; } =
         ["pause", "resume", "run", "rerun", "rerun-dependents", "force", "mark", "fill", "cancel"];
 
@@ -19,11 +24,8 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
     /// <summary>The subtree in which to search for dependent jobs.</summary>
     public string SearchRoot { get; init; } = "/";
 
-    /// <summary>Called with the job and the range before a fill. It throws to prevent the fill.</summary>
-    public Func<DistributedJobStatus, DateTimeOffset, DateTimeOffset, Task>? BeforeFill { get; init; }
-
-    /// <summary>Called with the time that a mark has covered.</summary>
-    public Action<JobPeriod>? AfterMark { get; init; }
+    /// <summary>Called before a fill of many ticks. It throws to prevent the fill.</summary>
+    public Func<LargeFill, Task>? ConfirmFill { get; init; }
 
     private bool HasRange => Action == "fill" || (Action == "mark" && From + To != "");
 
@@ -47,11 +49,12 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             _ = TickTime;
     }
 
-    /// <returns>The requested runs, beginning with those of the job itself.</returns>
     /// <exception cref="FormatException">The range ends before it begins.</exception>
-    public async Task<IReadOnlyList<(string Path, DateTimeOffset First, DateTimeOffset Last)>> SendAsync(
-        DistributedJobController job, CancellationToken cancellationToken)
+    /// <exception cref="InvalidDataException">The znode is not a job.</exception>
+    /// <exception cref="InvalidOperationException">The command is not possible.</exception>
+    public async Task<JobCommandResult> SendAsync(ICoordinationClient client, string path, CancellationToken cancellationToken)
     {
+        var job = new DistributedJobController(client, path) { ReadSchedule = ReadSchedule };
         if (HasRange)
             return await SendRangeAsync(job, cancellationToken);
         DateTimeOffset? tick = Tick == "" ? null : TickTime;
@@ -59,24 +62,25 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
         {
             case "run":
                 var now = await job.RunNowAsync(cancellationToken);
-                return [(job.Path, now, now)];
+                var failed = await PermittedReads.OrAsync(null, () => FindFailedTickAsync(job, cancellationToken));
+                return new([(path, now, now)]) { FailedTick = failed };
             case "rerun":
                 await job.RunAgainAsync(tick!.Value, cancellationToken);
-                return [(job.Path, tick.Value, tick.Value)];
+                return new([(path, tick.Value, tick.Value)]);
             case "force":
                 await job.RunWithoutDependenciesAsync(tick!.Value, cancellationToken);
-                return [(job.Path, tick.Value, tick.Value)];
+                return new([(path, tick.Value, tick.Value)]);
             case "rerun-dependents":
-                return await job.RunAgainWithDependentsAsync(tick!.Value, SearchRoot, cancellationToken);
+                return new(await job.RunAgainWithDependentsAsync(tick!.Value, SearchRoot, cancellationToken));
+            case "mark":
+                return new([]) { Marked = await job.MarkAsync(tick!.Value, null, cancellationToken) };
+            case "cancel":
+                await job.CancelAsync(tick, cancellationToken);
+                return new([]);
             default:
-                await (Action switch
-                {
-                    "pause" => job.PauseAsync(cancellationToken),
-                    "resume" => job.ResumeAsync(cancellationToken),
-                    "mark" => MarkAsync(job, tick!.Value, null, cancellationToken),
-                    _ => job.CancelAsync(tick, cancellationToken),
-                });
-                return [];
+                // A server that lags behind could show the state from before the last command.
+                await client.SyncAsync(path, cancellationToken);
+                return await SetPauseAsync(job, Action == "pause", cancellationToken);
         }
     }
 
@@ -87,15 +91,36 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             : throw new FormatException(
                 $"{name} needs a time such as 2026-01-31T03:00:00Z{(text.Length > 0 ? $", not '{text}'" : "")}");
 
-    private async Task MarkAsync(
-        DistributedJobController job, DateTimeOffset from, DateTimeOffset? until, CancellationToken cancellationToken)
+    private static JobSchedule? ReadSchedule(string description) => CronSchedule.Parse("@every 1s").Read(description);
+
+    private static async Task<JobCommandResult> SetPauseAsync(
+        DistributedJobController job, bool isPaused, CancellationToken cancellationToken)
     {
-        var marked = await job.MarkAsync(from, until, cancellationToken);
-        AfterMark?.Invoke(marked);
+        if (await job.GetStatusAsync(cancellationToken) is { Schedule.Length: > 0 } status && status.IsPaused == isPaused)
+            return new([]) { Unchanged = $"{job.Path} is {(isPaused ? "paused already" : "not paused")}" };
+        await (isPaused ? job.PauseAsync(cancellationToken) : job.ResumeAsync(cancellationToken));
+        return new([]);
     }
 
-    private async Task<IReadOnlyList<(string, DateTimeOffset, DateTimeOffset)>> SendRangeAsync(
-        DistributedJobController job, CancellationToken cancellationToken)
+    private static async Task<DateTimeOffset?> FindFailedTickAsync(DistributedJobController job, CancellationToken token)
+    {
+        var tick = (await job.GetResultsAsync(token)).LastOrDefault(static result => result.Run == 0)?.Tick;
+        var periods = (await job.GetStatusAsync(token)).Periods;
+        return periods.Any(period => period.State == TickState.Failed && period.From <= tick && tick < period.Until) ? tick : null;
+    }
+
+    private static int CountTicks(DistributedJobStatus job, DateTimeOffset from, DateTimeOffset to)
+    {
+        if (from < DateTimeOffset.UnixEpoch || ReadSchedule(job.Schedule) is not { } schedule)
+            return 0;
+        int count = 0;
+        var tick = schedule.Next(from - JobSchedule.Precision);
+        for (; tick <= to && tick < (job.Next ?? DateTimeOffset.UtcNow) && count < MaxCountedTicks; count++)
+            tick = schedule.Next(tick.Value);
+        return count;
+    }
+
+    private async Task<JobCommandResult> SendRangeAsync(DistributedJobController job, CancellationToken cancellationToken)
     {
         var status = await job.GetStatusAsync(cancellationToken);
         var from = JobDates.DayOf(From, status, LocalZone)?.First ?? Times.From;
@@ -104,11 +129,11 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             throw new FormatException("the range ends before it begins");
         if (Action == "mark")
         {
-            await MarkAsync(job, from, to.Year < 9999 ? to + JobSchedule.Precision : to, cancellationToken);
-            return [];
+            var until = to.Year < 9999 ? to + JobSchedule.Precision : to;
+            return new([]) { Marked = await job.MarkAsync(from, until, cancellationToken) };
         }
-        if (BeforeFill is not null)
-            await BeforeFill(status, from, to);
-        return [(job.Path, from, await job.FillAsync(from, to, cancellationToken))];
+        if (ConfirmFill is not null && CountTicks(status, from, to) is > MaxQuietFill and var count)
+            await ConfirmFill(new LargeFill(from, to, count, IsMinimum: count == MaxCountedTicks));
+        return new([(job.Path, from, await job.FillAsync(from, to, cancellationToken))]);
     }
 }

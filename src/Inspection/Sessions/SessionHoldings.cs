@@ -9,7 +9,11 @@ namespace Coordination.Inspection.Sessions;
 /// <param name="Relation">What the session has to do with it, such as "holds the lock".</param>
 /// <param name="IsHeld">Whether the session holds it.</param>
 /// <param name="Waiting">The number of other contenders that wait for it.</param>
-internal sealed record Holding(string Path, string Relation, bool IsHeld = false, int Waiting = 0);
+internal sealed record Holding(string Path, string Relation, bool IsHeld = false, int Waiting = 0)
+{
+    /// <summary>How long the next holder waits after the end of the session.</summary>
+    public TimeSpan Delay { get; init; }
+}
 
 /// <summary>Explains the ephemeral znodes of a session.</summary>
 internal static class SessionHoldings
@@ -30,7 +34,10 @@ internal static class SessionHoldings
             {
                 int waiting = recipe.Count(other => other is { IsHolder: false, MayHold: false } && other.Session != session);
                 holdings.AddRange(recipe.Where(own => own.Session == session && explained.Add(own.Znode))
-                    .Select(own => new Holding(own.Path, RelationOf(own), own.IsHolder || own.MayHold, waiting)));
+                    .Select(own => new Holding(own.Path, RelationOf(own), own.IsHolder || own.MayHold, waiting)
+                    {
+                        Delay = own.IsHolder ? own.Delay : TimeSpan.Zero,
+                    }));
             }
         }
         return

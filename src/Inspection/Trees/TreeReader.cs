@@ -16,6 +16,9 @@ internal sealed class TreeReader(ICoordinationClient client)
     /// <summary>Whether ACLs are read, too.</summary>
     public bool WithAcl { get; init; }
 
+    /// <summary>Whether the <see cref="ZnodeType">types</see> are read, too.</summary>
+    public bool WithType { get; init; }
+
     /// <summary>How many levels below the root are read.</summary>
     public int MaxDepth { get; init; } = int.MaxValue;
 
@@ -48,7 +51,7 @@ internal sealed class TreeReader(ICoordinationClient client)
         long bytes = 0;
         await foreach (var znode in tree)
         {
-            if (!(WithData || WithAcl))
+            if (!(WithData || WithAcl || WithType))
             {
                 yield return (znode.Depth, znode);
                 continue;
@@ -87,6 +90,7 @@ internal sealed class TreeReader(ICoordinationClient client)
     private async Task<TreeZnode> ReadContentAsync(TreeZnode znode, CancellationToken cancellationToken)
     {
         var readingAcl = WithAcl ? client.GetAclAsync(znode.Path, cancellationToken).AsTask() : null;
+        var readingType = WithType ? ZnodeType.ReadAsync(client, znode.Path, cancellationToken) : null;
         var listed = znode.Stat!.Value;
         if (WithData)
         {
@@ -102,6 +106,6 @@ internal sealed class TreeReader(ICoordinationClient client)
             var acl = await readingAcl;
             znode = znode with { Stat = znode.Stat.Value with { Aversion = acl.Stat.Aversion }, Acl = acl.Entries };
         }
-        return znode;
+        return readingType is null ? znode : znode with { Type = await readingType };
     }
 }

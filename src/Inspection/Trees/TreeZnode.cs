@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Inspection.Trees;
@@ -11,4 +12,8 @@ namespace Coordination.Inspection.Trees;
 /// <param name="Data">Its data, if that is read; the default value for null data.</param>
 /// <param name="Acl">Its ACL, if that is read.</param>
 internal sealed record TreeZnode(
-    string Path, string Name, int Depth, bool IsLastChild, Stat? Stat, ReadOnlyMemory<byte> Data, IReadOnlyList<Acl> Acl);
+    string Path, string Name, int Depth, bool IsLastChild, Stat? Stat, ReadOnlyMemory<byte> Data, IReadOnlyList<Acl> Acl)
+{
+    /// <summary>Its mode and its time to live; null if they are not read, or if the server does not report them.</summary>
+    public CreateOptions? Type { get; init; }
+}

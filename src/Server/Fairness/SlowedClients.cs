@@ -54,6 +54,19 @@ internal sealed class SlowedClients(TimeProvider time)
         }
     }
 
+    /// <summary>Forgets the effects of the limits and the blocks that are no longer in force.</summary>
+    public void ForgetLifted(Func<string, SlowReason, bool> isInForce)
+    {
+        lock (_lock)
+        {
+            foreach (var (principal, reason) in _entries.Keys)
+            {
+                if (reason is SlowReason.Limit or SlowReason.Block && !isInForce(principal, reason))
+                    _entries.Remove((principal, reason));
+            }
+        }
+    }
+
     /// <summary>Returns the clients, the gravest reason and the longest delay first.</summary>
     public List<SlowedClient> Read()
     {

@@ -43,7 +43,10 @@ internal sealed class CreateCommand
         byte[] data = await _data.ReadAsync(scope.Arguments, scope.MaxRequestLength, scope.CancellationToken) ?? [];
         var client = await scope.ConnectAsync();
         if (scope.Arguments.GetValue(_withParents))
-            await MissingParents.CreateAsync(client, path, acl, InheritedAcl.PassOption, scope.CancellationToken);
+        {
+            string remedy = acl is null ? InheritedAcl.PassOption : "pass an --acl that lets you create children";
+            await MissingParents.CreateAsync(client, path, acl, remedy, scope.CancellationToken);
+        }
         var session = await client.ConnectedAsync(scope.CancellationToken);
         try
         {

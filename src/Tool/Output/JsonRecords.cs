@@ -30,6 +30,8 @@ internal sealed record StatJson(string Path, [property: JsonIgnore] Stat Stat) :
     [JsonPropertyOrder(-1), JsonIgnore(Condition = WhenWritingNull)] public string? Name { get; init; }
     [JsonIgnore(Condition = WhenWritingNull)] public string? Text { get; init; }
     [JsonIgnore(Condition = WhenWritingNull)] public string? Base64 { get; init; }
+    [JsonIgnore(Condition = WhenWritingNull)] public string? Type { get; init; }
+    [JsonIgnore(Condition = WhenWritingNull)] public long? TimeToLive { get; init; }
     public string? Session => ZnodeText.Session(Stat.EphemeralOwner);
     public int Version => Stat.Version;
     public int Cversion => Stat.Cversion;

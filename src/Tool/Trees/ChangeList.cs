@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Commands;
 using Coordination.Tool.Output;
 

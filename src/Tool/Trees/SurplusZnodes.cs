@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Trees;
@@ -7,12 +8,14 @@ namespace Coordination.Tool.Trees;
 /// <summary>Writes the changes that a comparison finds, and reports their numbers.</summary>
 /// <param name="scope">The command.</param>
 /// <param name="client">The client.</param>
+/// <param name="losses">Receives what the written znodes lack.</param>
 /// <param name="advice">How to continue after a failure.</param>
 /// <param name="newRoot">The first znode, if it must not exist; otherwise null.</param>
-internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client, string advice, string? newRoot = null)
+internal sealed class TreeUpdate(
+    CommandScope scope, ICoordinationClient client, CopyLosses losses, string advice, string? newRoot = null)
 {
-    private readonly TreeWriter _writer = new(client, newRoot, scope.MaxRequestLength);
-    private readonly TreeComparison _comparison = new(client, newRoot);
+    private readonly TreeWriter _writer = new(client, newRoot, scope.MaxRequestLength, losses);
+    private readonly TreeComparison _comparison = new(client, newRoot) { Losses = losses };
     private long _deleted;
 
     /// <summary>Makes the znodes equal to copies.</summary>
@@ -26,7 +29,6 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
             counters.Add(znode);
             return znode;
         });
-        string? warning;
         try
         {
             await foreach (var change in _comparison.CompareAsync(noted, cancellationToken))
@@ -37,7 +39,7 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
             }
             await _writer.WaitAsync();
             // Before the final ACLs, which may forbid it.
-            warning = await counters.AdvanceAsync(scope.BeginWrites, cancellationToken);
+            await counters.AdvanceAsync(scope.BeginWrites, losses, cancellationToken);
             await _writer.CompleteAsync(cancellationToken);
         }
         catch (Exception) when (_writer.Created + _writer.Updated > 0)
@@ -48,9 +50,6 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
                 Messages.Hint("Until it is complete, the ACLs of some parents have an additional entry for this client.");
             throw;
         }
-        progress.Dispose();
-        if (warning is not null)
-            Messages.Warning(warning);
     }
 
     public async Task DeleteAsync(SurplusZnodes surplus, CancellationToken cancellationToken)
@@ -60,10 +59,13 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
         _deleted += surplus.Paths.Count;
     }
 
-    public void Report() => Report(scope, new UpdateJson(_writer.Created, _writer.Updated, _deleted, _comparison.Unchanged));
+    public void Report() =>
+        Report(scope, losses, new UpdateJson(_writer.Created, _writer.Updated, _deleted, _comparison.Unchanged));
 
-    public static void Report(CommandScope scope, UpdateJson counts)
+    public static void Report(CommandScope scope, CopyLosses losses, UpdateJson counts)
     {
+        foreach (string loss in losses.Texts)
+            Messages.Warning(loss);
         if (scope.IsJson)
         {
             JsonOutput.Write(counts);

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Client.Recipes;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Commands;
@@ -13,18 +14,19 @@ namespace Coordination.Tool.Trees;
 /// <param name="client">The client.</param>
 /// <param name="newRoot">The first znode, if it must not exist; otherwise null.</param>
 /// <param name="maxRequestLength">The limit of the servers.</param>
-internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, int maxRequestLength)
+/// <param name="losses">Receives what the servers cannot store.</param>
+internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, int maxRequestLength, CopyLosses losses)
 {
     private const int MaxBytesInFlight = 16 << 20;
     private const int AnyVersion = ICoordinationClient.AnyVersion;
     private const Permissions NeededPermissions = Permissions.Create | Permissions.Delete | Permissions.Write;
 
-    private static readonly Acl[] s_authenticated = [new Acl(Permissions.All, new Identity("auth", ""))];
-
     private readonly Queue<Task> _writes = new();
-    private readonly Stack<(string Path, IReadOnlyList<Acl> Acl, int Version)> _finalAcls = new();
+    private readonly Stack<FinalAcl> _finalAcls = new();
     private IReadOnlyList<Acl>? _ownAcl;
     private long _bytesInFlight;
+    // Null until the first znode with a time to live was created.
+    private bool? _allowsTimeToLive;
 
     /// <summary>Whether each write fails unless its znode still has the versions of <see cref="TreeChange.Stat"/>, or is still
     /// missing. Parents are not created then.</summary>
@@ -57,7 +59,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         }
         bool isCreated = change.Kind == ChangeKind.Create;
         if (isCreated && Created + Updated == 0 && !IsConditional)
-            await CreateParentAsync(content.Path, cancellationToken);
+            await CreateParentAsync(content, cancellationToken);
         bool isSet = !isCreated || content.NeedsSeparateSet(maxRequestLength);
         bool needsPermissions = (content.HasChildren && !content.HasAclOfServer) || content.Counter > 0 || isSet;
         var acl = change.ChangesAcl && needsPermissions
@@ -67,8 +69,9 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         _writes.Enqueue(isCreated
             ? CreateAsync(content, acl, cancellationToken)
             : UpdateAsync(content, change.ChangesAcl ? acl : null, change.ChangesData, expected, cancellationToken));
-        // If it exists, its children belong to another client.
-        if (content.Path == newRoot)
+        // If the new root exists, its children belong to another client. And a znode whose time to live is rejected must be created
+        // again before its children.
+        if (content.Path == newRoot || (isCreated && content.Options.HasTimeToLive && _allowsTimeToLive is null))
             await WaitAsync();
         if (isCreated)
             Created++;
@@ -84,7 +87,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         {
             if (_writes.Count == ReadAhead.MaxInFlight)
                 await _writes.Dequeue();
-            _writes.Enqueue(client.SetAclAsync(final.Path, final.Acl, final.Version, cancellationToken).AsTask());
+            _writes.Enqueue(SetFinalAclAsync(final, cancellationToken));
         }
         await WaitAsync();
         HasTemporaryAcls = false;
@@ -113,7 +116,8 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         try
         {
             await client.BeginTransaction().Delete(content.Path, expected?.Version ?? AnyVersion)
-                .Create(content.Path, content.Data, content.Options with { Acl = content.Acl }).CommitAsync(cancellationToken);
+                .Create(content.Path, content.WrittenData, content.Options with { Acl = content.Acl })
+                .CommitAsync(cancellationToken);
         }
         catch (TransactionFailedException failure)
         {
@@ -123,24 +127,37 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
 
     private async Task CreateAsync(ZnodeContent content, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
+        if (content.Options.HasTimeToLive && _allowsTimeToLive == false)
+            content = content with { Options = CreateOptions.Persistent };
         var options = content.Options with { Acl = acl };
         bool needsSet = (content with { Acl = acl }).NeedsSeparateSet(maxRequestLength);
         for (bool hasParent = false; ; hasParent = true)
         {
             try
             {
-                await client.CreateAsync(content.Path, needsSet ? default : content.Data, options, cancellationToken);
+                await client.CreateAsync(content.Path, needsSet ? default : content.WrittenData, options, cancellationToken);
+                if (options.HasTimeToLive)
+                    _allowsTimeToLive = true;
                 if (needsSet)
                     await client.SetDataAsync(content.Path, content.Data, version: 0, cancellationToken);
                 return;
             }
+            catch (CoordinationException exception) when (exception.Code == ErrorCode.Unimplemented && options.HasTimeToLive)
+            {
+                _allowsTimeToLive = false;
+                losses.AddTimeToLive(content.Path);
+                await CreateAsync(content, acl, cancellationToken);
+                return;
+            }
             catch (NoNodeException) when (!hasParent && !IsConditional)
             {
-                await CreateParentAsync(content.Path, cancellationToken);
+                await CreateParentAsync(content, cancellationToken);
             }
             catch (NodeExistsException) when (!IsConditional && (content.Path != newRoot || content.Path == "/"))
             {
                 // It was created as the parent of another znode, by another client, or as the root of the connection string.
+                if (content.HasKnownType)
+                    losses.CompareTypes(content, await ZnodeType.ReadAsync(client, content.Path, cancellationToken));
                 var named = content.InheritsAcl ? null : acl;
                 await UpdateAsync(content, named, isDataChanged: true, expected: null, cancellationToken);
                 return;
@@ -148,8 +165,21 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         }
     }
 
-    private Task CreateParentAsync(string path, CancellationToken cancellationToken) => MissingParents.CreateAsync(
-        client, path, null, $"create the parent of {path} first, with 'create --parents --acl'", cancellationToken);
+    private Task CreateParentAsync(ZnodeContent content, CancellationToken cancellationToken) => MissingParents.CreateAsync(
+        client, content.Path, content.IsCopy ? content.Acl : null,
+        $"create the parent of {content.Path} first, with 'create --parents --acl'", cancellationToken);
+
+    private async Task SetFinalAclAsync(FinalAcl final, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.SetAclAsync(final.Path, final.Acl, final.Version, cancellationToken);
+        }
+        catch (NoNodeException) when (final.CanExpire)
+        {
+            // The server has deleted the copy, as it would have deleted the source.
+        }
+    }
 
     // The ACL comes first, so that clients without permission never read the new data.
     private async Task UpdateAsync(
@@ -158,7 +188,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         if (acl is not null)
             await client.SetAclAsync(content.Path, acl, expected?.Aversion ?? AnyVersion, cancellationToken);
         if (isDataChanged)
-            await client.SetDataAsync(content.Path, content.Data, expected?.Version ?? AnyVersion, cancellationToken);
+            await client.SetDataAsync(content.Path, content.WrittenData, expected?.Version ?? AnyVersion, cancellationToken);
     }
 
     private async ValueTask<IReadOnlyList<Acl>> TemporaryAclAsync(
@@ -166,47 +196,15 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
     {
         if (content.Acl.Any(static entry => entry.Identity == Identity.Anyone && entry.Permissions.HasFlag(NeededPermissions)))
             return content.Acl;
-        _ownAcl ??= await ReadOwnAclAsync(content.Path, cancellationToken);
-        _finalAcls.Push((content.Path, content.Acl, finalVersion));
+        if (_ownAcl is null)
+        {
+            await WaitAsync();
+            _ownAcl = await OwnAcl.ReadAsync(client, content.Path, cancellationToken);
+        }
+        _finalAcls.Push(new FinalAcl(content.Path, content.Acl, finalVersion, content.Options.Mode != CreateMode.Persistent));
         HasTemporaryAcls = true;
         return [.. content.Acl, .. _ownAcl];
     }
 
-    private async Task<IReadOnlyList<Acl>> ReadOwnAclAsync(string path, CancellationToken cancellationToken)
-    {
-        // A server that does not know the request closes the connection.
-        await WaitAsync();
-        try
-        {
-            var identities = await client.WhoAmIAsync(cancellationToken);
-            return identities.Any(static identity => identity.Scheme != "ip")
-                ? s_authenticated
-                : [.. identities.Select(static identity => new Acl(Permissions.All, identity))];
-        }
-        catch (CoordinationException exception) when (exception.Code == ErrorCode.Unimplemented)
-        {
-            // The client repeats a read on the next connection, but not a write.
-            await client.ExistsAsync(path, cancellationToken);
-            // Before ZooKeeper 3.7, a client without credentials cannot learn its identity.
-            return await HasCredentialsAsync(path, cancellationToken) ? s_authenticated : ZnodeContent.OpenAcl;
-        }
-    }
-
-    private async Task<bool> HasCredentialsAsync(string path, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // No ACL has this version, so the server only validates the entry.
-            await client.SetAclAsync(path, s_authenticated, version: int.MaxValue, cancellationToken);
-        }
-        catch (CoordinationException exception) when (exception.Code == ErrorCode.InvalidAcl)
-        {
-            return false;
-        }
-        catch (CoordinationException exception) when (exception is NoNodeException or BadVersionException or AccessDeniedException)
-        {
-            // The entry is valid.
-        }
-        return true;
-    }
+    private sealed record FinalAcl(string Path, IReadOnlyList<Acl> Acl, int Version, bool CanExpire);
 }

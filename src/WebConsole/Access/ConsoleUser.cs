@@ -27,6 +27,13 @@ internal sealed record ConsoleUser(string Scheme, string Name, string Password)
 /// <param name="Remote">The address of the browser, or of its proxy.</param>
 internal sealed record Visitor(ConsoleUser? User, IPEndPoint Remote)
 {
+    /// <summary>Whether the request is for a page, and not for the HTTP API.</summary>
+    public bool UsesPages { get; init; }
+
+    /// <summary>Whether a restriction of the address does not apply. It can be that of a proxy, and operators need the pages
+    /// during an overload.</summary>
+    public bool IsOperator => UsesPages && User is not null;
+
     public static Visitor Anonymous(HttpContext http)
     {
         var address = http.Connection.RemoteIpAddress ?? IPAddress.None;

@@ -10,27 +10,36 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
 {
     private static readonly TimeSpan _lifetime = TimeSpan.FromHours(12);
 
+    private readonly EndedLogins _ended = new();
+
     // Cookies ignore the port, so the consoles of different clusters on one host need different names. The name also
     // changes with the prefix, because logging out does not delete a cookie with another path.
     private string Name => field ??= $"coordination-{Sign("name" + prefix.Value)[..8]}";
 
     public void Set(HttpContext http, ConsoleUser user)
     {
-        long end = (DateTimeOffset.UtcNow + _lifetime).ToUnixTimeSeconds();
+        long end = _ended.ChooseEnd(user, (DateTimeOffset.UtcNow + _lifetime).ToUnixTimeSeconds());
         http.Response.Cookies.Append(user.IsOfOneSilo ? OwnName(http) : Name, ValueOf(user, end), Options(http));
         if (!user.IsOfOneSilo)
             DeleteOwn(http);
     }
 
-    public void Delete(HttpContext http)
+    /// <summary>Deletes the cookies, and rejects their copies from now on.</summary>
+    public void End(HttpContext http)
     {
+        foreach (string name in (string[])[OwnName(http), Name])
+        {
+            if (Read(http.Request.Cookies[name]) is var (user, end))
+                _ended.Add(user, end);
+        }
         http.Response.Cookies.Delete(Name, Options(http));
         DeleteOwn(http);
     }
 
     /// <summary>Returns the user of a valid cookie; otherwise null.</summary>
-    public ConsoleUser? Read(HttpContext http) =>
-        http.Request.Cookies.Count > 0 ? Read(http.Request.Cookies[OwnName(http)]) ?? Read(http.Request.Cookies[Name]) : null;
+    public ConsoleUser? Read(HttpContext http) => http.Request.Cookies.Count > 0
+        ? (Read(http.Request.Cookies[OwnName(http)]) ?? Read(http.Request.Cookies[Name]))?.User
+        : null;
 
     // The silos of a cluster can share a host. A login that only one of them knows must not replace the login at another.
     private string OwnName(HttpContext http) => $"{Name}-{http.Request.Host.Port ?? 0}";
@@ -41,13 +50,15 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
             http.Response.Cookies.Delete(OwnName(http), Options(http));
     }
 
-    private ConsoleUser? Read(string? value) =>
+    private (ConsoleUser User, long End)? Read(string? value) =>
         value?.Split('.') is [var scheme, var name, var time, _]
         && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long end)
         && end > DateTimeOffset.UtcNow.ToUnixTimeSeconds()
         && Base64Url.IsValid(name)
-            ? users.Find(scheme, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name)))
-                .FirstOrDefault(user => IUserDirectory.AreEqual(value, ValueOf(user, end)))
+        && users.Find(scheme, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name)))
+            .FirstOrDefault(user => IUserDirectory.AreEqual(value, ValueOf(user, end))) is { } found
+        && !_ended.Contains(found, end)
+            ? (found, end)
             : null;
 
     private string ValueOf(ConsoleUser user, long end)

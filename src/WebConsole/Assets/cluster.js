@@ -139,7 +139,7 @@ async function record(element) {
 
 async function update() {
   if (byId("live").checked && !document.hidden) {
-    const element = await refresh("cluster", location.href);
+    const element = await refresh("cluster", location.href, { keepsUsed: true });
     if (element) await record(element);
   }
   setTimeout(update, interval);

@@ -14,12 +14,25 @@ export async function fetchElement(id, url, signal = new AbortController().signa
   return element;
 }
 
+// An update would take away the focus of the keyboard, a click in progress, and the text that the user is about to copy.
+function isInUse(element) {
+  const selection = getSelection();
+  return element.contains(document.activeElement) || element.matches(":active")
+    || (!selection.isCollapsed && selection.containsNode(element, true));
+}
+
 // Replaces an element with its counterpart in another page. Returns the new element, or null after reporting a failure.
-export async function refresh(id, url, signal = new AbortController().signal) {
+// With keepsUsed, the page keeps an element that the user is working with, or that belongs to an earlier URL.
+export async function refresh(id, url, { signal = new AbortController().signal, keepsUsed = false } = {}) {
   const status = document.getElementById("status");
   try {
     const element = await fetchElement(id, url, signal);
-    document.getElementById(id).replaceWith(element);
+    const old = document.getElementById(id);
+    if (keepsUsed) {
+      const details = old.querySelectorAll("details");
+      element.querySelectorAll("details").forEach((each, index) => each.open = details[index]?.open ?? each.open);
+    }
+    if (!keepsUsed || (url === location.href && !isInUse(old))) old.replaceWith(element);
     status.textContent = "";
     return element;
   } catch (error) {

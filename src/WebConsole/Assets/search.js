@@ -11,7 +11,7 @@ for (const form of document.querySelectorAll("form[data-updates]")) {
       request = new AbortController();
       const url = new URL(form.getAttribute("action"), location.href);
       url.search = new URLSearchParams([...new FormData(form)].filter(([, value]) => value !== ""));
-      if (await refresh(form.dataset.updates, url, request.signal)) history.replaceState(null, "", url);
+      if (await refresh(form.dataset.updates, url, { signal: request.signal })) history.replaceState(null, "", url);
     }, 150);
   });
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Client.Recipes;
 using Coordination.WebConsole.Pages;
 
 namespace Coordination.WebConsole.Changing;
@@ -34,15 +35,15 @@ internal sealed class AclPlans(ConsoleRequest request, ICoordinationClient clien
             Check(identity);
         var granted = own.GrantedBy(acl);
         var change = new PlannedChange(PlannedChange.SetAcl, request.Path) { Acl = acl, Basis = stat };
+        string[] conflict = openedVersion.Length > 0 && openedVersion != VersionOf(stat)
+            ? ["Another client has changed this ACL since you opened the editor. Saving replaces its change, as shown above."]
+            : [];
         return new ChangePlan(
             $"Set the ACL of {request.Path}, if it still has version {stat.Aversion}.", [change],
             granted.HasFlag(Permissions.Read) ? request.Path : Paths.Parent(request.Path) ?? "/")
         {
             Diff = DataDiff.OfStored(TextOf(old), TextOf(acl), 4 * MaxEntries),
-            Risks = [.. FindRisks(acl, own.GrantedBy(old), granted)],
-            Warnings = openedVersion.Length > 0 && openedVersion != VersionOf(stat)
-                ? ["Another client has changed this ACL since you opened the editor. Saving replaces its change, as shown below."]
-                : [],
+            Risks = [.. conflict, .. FindRisks(acl, own.GrantedBy(old), granted)],
         };
     }
 
@@ -90,7 +91,7 @@ internal sealed class AclPlans(ConsoleRequest request, ICoordinationClient clien
     private async Task<(IReadOnlyList<Acl> Entries, Stat Stat)> ReadAsync()
     {
         var acl = await client.GetAclAsync(request.Path, request.Token);
-        return ZnodePlans.IsMasked(acl.Entries)
+        return acl.Entries.Any(DerivedAcl.IsMasked)
             ? throw new ConsoleException(
                 StatusCodes.Status403Forbidden, $"Changing the ACL of {request.Path} needs the permission admin.")
             : (acl.Entries, acl.Stat);

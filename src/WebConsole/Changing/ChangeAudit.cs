@@ -1,3 +1,4 @@
+using Coordination.WebConsole.Forms;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.WebConsole.Changing;
@@ -7,20 +8,31 @@ namespace Coordination.WebConsole.Changing;
 internal sealed partial class ChangeAudit(ILogger? logger)
 {
     /// <summary>Makes changes, and logs them with their result.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="changes">The lines of the log.</param>
+    /// <param name="change">Makes the changes.</param>
+    /// <param name="hasChanged">Whether the outcome includes the change of a path; null if every outcome does.</param>
     public async Task<T> RecordAsync<T>(
-        ConsoleRequest request, IEnumerable<(string Operation, string Path)> changes, Func<Task<T>> change)
+        ConsoleRequest request, IEnumerable<(string Operation, string Path)> changes, Func<Task<T>> change,
+        Func<T, string, bool>? hasChanged = null)
     {
-        string result = "unknown";
+        Func<string, string> resultOf = static _ => "unknown";
         try
         {
             var outcome = await change();
-            result = "success";
+            resultOf = path => hasChanged?.Invoke(outcome, path) == false ? "failure" : "success";
             return outcome;
         }
-        catch (Exception e) when (
-            e is ConsoleException or (CoordinationException and not (ConnectionLossException or SessionExpiredException)))
+        catch (Exception e) when (e is ConsoleException or FormatException
+            or (CoordinationException and not (ConnectionLossException or SessionExpiredException)))
         {
-            result = "failure";
+            resultOf = static _ => "failure";
+            throw;
+        }
+        catch (QuestionException)
+        {
+            // Nothing was tried yet.
+            changes = [];
             throw;
         }
         finally
@@ -28,8 +40,9 @@ internal sealed partial class ChangeAudit(ILogger? logger)
             if (logger is not null)
             {
                 string user = Printable.Line(request.Visitor.User!.Name);
+                string address = request.Visitor.Remote.Address.ToString();
                 foreach (var (operation, path) in changes)
-                    LogChange(logger, user, request.Visitor.Remote.Address.ToString(), operation, Printable.Line(path), result);
+                    LogChange(logger, user, address, operation, Printable.Line(path), resultOf(path));
             }
         }
     }

@@ -16,37 +16,55 @@ internal static class JobOperations
     }
 
     public static Task<(DistributedJobStatus Status, IReadOnlyList<JobResult> Results)> ReadStatusAsync(ConsoleRequest request) =>
-        UseAsync(request, async job => (await job.GetStatusAsync(request.Token), await job.GetResultsAsync(request.Token)));
+        UseAsync(request, async client =>
+        {
+            var job = new DistributedJobController(client, request.Path);
+            return (await job.GetStatusAsync(request.Token), await job.GetResultsAsync(request.Token));
+        });
+
+    /// <summary>Carries out a command without a question, and returns the job.</summary>
+    public static async Task<Job> SendAsync(ConsoleRequest request, Func<string, string?> field)
+    {
+        await OperateAsync(request, field, confirmFill: null);
+        return Job.Of(await UseAsync(
+            request, client => new DistributedJobController(client, request.Path).GetStatusAsync(request.Token)));
+    }
 
     /// <param name="request">The request.</param>
     /// <param name="field">Returns a parameter of the URL or a field of the form; null if it is missing.</param>
-    public static async Task<Job> SendAsync(ConsoleRequest request, Func<string, string?> field)
+    /// <param name="confirmFill">See <see cref="JobCommand.ConfirmFill"/>.</param>
+    public static async Task<JobCommandResult> OperateAsync(
+        ConsoleRequest request, Func<string, string?> field, Func<LargeFill, Task>? confirmFill)
     {
         try
         {
             // An unset variable in a script must not cancel all runs.
             if (field("tick") == "")
                 throw new FormatException("the tick is empty");
-            var command = new JobCommand(field("action") ?? "", field("tick") ?? "", field("from") ?? "", field("to") ?? "");
+            var command = new JobCommand(field("action") ?? "", field("tick") ?? "", field("from") ?? "", field("to") ?? "")
+            {
+                ConfirmFill = confirmFill,
+            };
             command.Check();
             string operation = command.Action == "rerun-dependents" ? "rerunJobWithDependents" : $"{command.Action}Job";
-            await request.Services.Audit.RecordAsync(
-                request, [(operation, request.Path)], () => UseAsync(request, job => command.SendAsync(job, request.Token)));
+            return await request.Services.Audit.RecordAsync(
+                request, [(operation, request.Path)],
+                () => UseAsync(request, client => command.SendAsync(client, request.Path, request.Token)),
+                static (result, _) => result.Unchanged is null);
         }
         catch (FormatException exception)
         {
             throw ConsoleException.BadRequest($"Nothing has changed: {exception.Message}.");
         }
-        return await UseAsync(request, async job => Job.Of(await job.GetStatusAsync(request.Token)));
     }
 
-    private static async Task<T> UseAsync<T>(ConsoleRequest request, Func<DistributedJobController, Task<T>> use)
+    private static async Task<T> UseAsync<T>(ConsoleRequest request, Func<ICoordinationClient, Task<T>> use)
     {
         try
         {
             return request.Path == "/"
                 ? throw new InvalidDataException("The root is not a job")
-                : await use(new DistributedJobController(await request.GetClientAsync(), request.Path));
+                : await use(await request.GetClientAsync());
         }
         catch (InvalidDataException exception)
         {

@@ -10,20 +10,21 @@ internal static class Restricting
 {
     public static Task<RestrictionList> ListAsync(ConsoleRequest request) => SendAsync(request, new RestrictionChange());
 
-    /// <param name="request">The request.</param>
+    /// <summary>Reads a new restriction.</summary>
     /// <param name="client">The login or the address.</param>
-    /// <param name="rate">The requests per second; 0 for a block.</param>
+    /// <param name="rate">The requests per second; null for a block.</param>
     /// <param name="duration">How long it lasts.</param>
-    public static Task<RestrictionList> SetAsync(ConsoleRequest request, string client, string rate, string duration)
+    public static RestrictionChange Read(string client, string? rate, string duration)
     {
-        if (!int.TryParse(rate.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            || number > Restriction.MaxRate)
+        int number = 0;
+        if (rate is not null && (!int.TryParse(rate.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out number)
+            || number is 0 or > Restriction.MaxRate))
         {
             throw new ConsoleException(Status400BadRequest, $"The rate needs a number from 1 to {Restriction.MaxRate}.");
         }
         if (!DurationText.TryParseSeconds(duration.Trim(), out double seconds) || seconds is < 1 or > Restriction.MaxSeconds)
             throw new ConsoleException(Status400BadRequest, "The duration must be from 1 s to 30 days, such as 10m.");
-        return SendAsync(request, new RestrictionChange(Parse(client), number, (int)Math.Ceiling(seconds)));
+        return new RestrictionChange(Parse(client), number, (int)Math.Ceiling(seconds));
     }
 
     public static Task<RestrictionList> LiftAsync(ConsoleRequest request, string client) =>
@@ -32,7 +33,7 @@ internal static class Restricting
     private static string Parse(string client) => Restriction.ParseClient(client)
         ?? throw new ConsoleException(Status400BadRequest, $"The client is not valid. {Restriction.Forms}");
 
-    private static async Task<RestrictionList> SendAsync(ConsoleRequest request, RestrictionChange change)
+    public static async Task<RestrictionList> SendAsync(ConsoleRequest request, RestrictionChange change)
     {
         request.RequireSilo("can restrict clients");
         var client = await request.GetClientAsync();

@@ -1,7 +1,8 @@
-using System.Globalization;
 using System.Text;
 using Coordination.Client.Recipes;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
+using Coordination.WebConsole.Pages;
 
 namespace Coordination.WebConsole.Changing;
 
@@ -23,7 +24,8 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         foreach (string root in roots)
             znodes.AddRange(await ListAsync(CheckRemovable(RequestPaths.Check(root)), withData: false, "coordination rm -r"));
         int ephemerals = znodes.Count(IsEphemeral);
-        return new ChangePlan($"Delete {Count(znodes.Count)}.", await PlanDeletionAsync(znodes), Paths.Parent(roots[0])!)
+        var deletions = await PlanDeletionAsync(znodes.Select(static znode => (znode.Path, znode.Stat)));
+        return new ChangePlan($"Delete {Count(znodes.Count)}.", deletions, Paths.Parent(roots[0])!)
         {
             Warnings = ephemerals == 0 ? [] :
             [
@@ -33,79 +35,95 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         };
     }
 
-    /// <summary>Plans to copy the request's znode with its descendants and their ACLs, and for a rename to delete them.</summary>
+    /// <summary>Plans to copy the request's znode with its descendants, and for a rename to delete them.</summary>
     public async Task<ChangePlan> CopyAsync(string target, bool isRename)
     {
-        string source = isRename ? CheckRemovable(request.Path) : request.Path;
-        if (RequestPaths.Check(target).StartsWith(Paths.Child(source, ""), StringComparison.Ordinal))
-            throw ConsoleException.BadRequest($"{target} is below {source}. Choose a path outside of it.");
-        var single = new ZnodePlans(request, client);
-        await single.ExpectMissingAsync(target);
+        var copy = new SubtreeCopy(client, request.Path, client, RequestPaths.Check(target));
+        await CheckAsync(copy);
         string command = isRename ? "coordination mv" : "coordination cp";
         // The Stats show whether the data fits, before it is read.
-        await ListAsync(source, withData: true, command);
+        var listing = await ListAsync(copy.SourcePath, withData: true, command);
+        if (isRename)
+            await copy.CheckMoveAsync(listing.ToAsyncEnumerable(), request.Token);
         (_znodes, _bytes) = (0, 0);
-        var znodes = await new TreeReader(client) { WithData = true, WithAcl = true }.ReadAsync(source, request.Token)
-            .Select(znode => Admit(znode, withData: true, command)).ToListAsync(request.Token);
-        if (znodes.Find(znode => IsEphemeral(znode) && (isRename || znode.Depth == 0)) is { } ephemeral)
-            throw new ConsoleException(StatusCodes.Status409Conflict, $"{ephemeral.Path} is ephemeral and belongs to its session.");
-        int ephemerals = znodes.RemoveAll(IsEphemeral);
-        List<string> warnings = ephemerals == 0 ? [] : [$"Ephemeral znodes are left out: {ephemerals:N0}."];
-        if (FindResetCounter(znodes) is { } queue)
+        var sources = new List<(string Path, Stat? Stat)>();
+        var tree = copy.CreateReader((path, stat) => sources.Add(Admit(path, stat, withData: true, command)));
+        var znodes = await copy.ReadAsync(tree, request.Token).ToListAsync(request.Token);
+        if (tree.Unreadable.Count > 0)
+            throw new AccessDeniedException("getData", tree.Unreadable.First);
+        var parents = await NewParents.PlanAsync(client, target, znodes[0].Acl, request.Token, ZnodePlans.MaxNewParents);
+        var creations = parents.Contents().Concat(znodes)
+            .Select(static znode => new TreeChange(ChangeKind.Create, znode.Path, After: znode));
+        List<PlannedChange> removal = isRename ? [.. await PlanQuotasAsync(copy), .. await PlanDeletionAsync(sources)] : [];
+        var changes = await new PlannedWrites(request, client, copy.Losses).PlanAsync([.. creations], removal);
+        string[] losses = [.. copy.Losses.Texts.Select(Display.Sentence)];
+        string[] notes = [.. new[] { tree.EphemeralsNote, parents.Warning }.OfType<string>().Select(Display.Sentence)];
+        string summary = $"{(isRename ? "Move" : "Copy")} {Count(znodes.Count)} from {copy.SourcePath} to {target}.";
+        return new ChangePlan(summary, changes, target)
         {
-            warnings.Add(
-                $"The copy of {queue} repeats sequential numbers, so new children can fail or sort first. {command} keeps them.");
-        }
-        var copies = znodes.Select(znode => new PlannedChange(PlannedChange.Create, target + znode.Path[source.Length..])
-        {
-            Data = znode.Data,
-            Options = new CreateOptions { Acl = ZnodePlans.CheckAcl(znode.Path, znode.Acl) },
-            Basis = znode.Stat!.Value,
-        });
-        return new ChangePlan(
-            $"{(isRename ? "Move" : "Copy")} {Count(znodes.Count)} from {source} to {target}.",
-            [.. await single.CreateParentsAsync(target), .. copies, .. await PlanDeletionAsync(isRename ? znodes : [])], target)
-        {
-            Warnings = warnings,
+            Warnings = isRename ? notes : [.. notes, .. losses],
+            Risks = isRename ? losses : [],
+            Consent = "Accept this loss",
         };
     }
 
-    // The next sequential number of a copy is its number of children.
-    private static string? FindResetCounter(List<TreeZnode> znodes)
-    {
-        const int digits = 10;
-        return znodes.Where(static znode => znode.Depth > 0).GroupBy(static znode => Paths.Parent(znode.Path)!)
-            .FirstOrDefault(static children => HasUsed(children, children.Count()))?.Key;
+    private static Task<List<PlannedChange>> PlanDeletionAsync(IEnumerable<(string Path, Stat? Stat)> znodes) =>
+        SubtreeDeletion.PlanAsync(znodes.ToAsyncEnumerable(), DeleteOf);
 
-        static bool HasUsed(IEnumerable<TreeZnode> children, int next) => children.Any(child => child.Name.Length >= digits
-            && int.TryParse(child.Name.AsSpan(^digits), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            && number >= next);
+    private static PlannedChange DeleteOf(string path, Stat stat) => new(PlannedChange.Delete, path) { Basis = stat };
+
+    private static bool IsEphemeral(TreeZnode znode) => znode.Stat!.Value.EphemeralOwner != 0;
+
+    private static string Count(int znodes) => Display.Count(znodes, "znode", "znodes");
+
+    private async Task CheckAsync(SubtreeCopy copy)
+    {
+        string root = ServerPaths.RootOf(client);
+        SubtreeCopy.CheckPaths(root + copy.SourcePath, root + copy.TargetPath);
+        if (await copy.HasTargetAsync(request.Token))
+            throw new NodeExistsException("create", copy.TargetPath);
+        if (SubtreeCopy.Overlap(copy.SourcePath, copy.TargetPath))
+            throw SubtreeCopy.OverlapFailure(copy.SourcePath, copy.TargetPath);
     }
 
-    private async Task<List<TreeZnode>> ListAsync(string root, bool withData, string command) =>
-        await request.Server.ReadTreeAsync(request, root).Select(znode => Admit(znode, withData, command))
-            .ToListAsync(request.Token);
-
-    private TreeZnode Admit(TreeZnode znode, bool withData, string command)
+    private async Task<IEnumerable<PlannedChange>> PlanQuotasAsync(SubtreeCopy move)
     {
-        var stat = znode.Stat ?? throw new AccessDeniedException("getChildren", znode.Path);
-        _bytes += Encoding.UTF8.GetByteCount(znode.Path) + (withData ? stat.DataLength : 0);
+        if (!await QuotaMove.IsNeededAsync(client, move.SourcePath, request.Token))
+            return [];
+        if (ServerPaths.RootOf(client).Length > 0)
+        {
+            move.Losses.AddQuota(move.SourcePath, "quotas are outside the root of this console; use coordination mv");
+            return [];
+        }
+        var quotas = await QuotaMove.PlanAsync(move, move.Losses, request.Token);
+        // The server updates the usage with each write, including those of this transaction. So any version is deleted.
+        var any = new Stat { Version = ICoordinationClient.AnyVersion };
+        return [.. quotas.Creations.Select(PlannedWrites.CreateOf), .. quotas.Deletions.Select(path => DeleteOf(path, any))];
+    }
+
+    private async Task<List<TreeZnode>> ListAsync(string root, bool withData, string command)
+    {
+        var znodes = new List<TreeZnode>();
+        await foreach (var znode in request.Server.ReadTreeAsync(request, root))
+        {
+            Admit(znode.Path, znode.Stat ?? throw new AccessDeniedException("getChildren", znode.Path), withData, command);
+            znodes.Add(znode);
+        }
+        return znodes;
+    }
+
+    private (string, Stat) Admit(string path, Stat stat, bool withData, string command)
+    {
+        _bytes += Encoding.UTF8.GetByteCount(path) + (withData ? stat.DataLength : 0);
         if (++_znodes + stat.NumChildren <= MaxZnodes && _bytes <= request.Server.MaxRequestLength)
-            return znode;
+            return (path, stat);
         throw new ConsoleException(
             StatusCodes.Status413PayloadTooLarge,
             $"The console changes at most {MaxZnodes:N0} znodes and {request.Server.MaxRequestLength:N0} bytes at once, in one "
             + $"transaction. For more, use the command {command}.");
     }
 
-    private static Task<List<PlannedChange>> PlanDeletionAsync(List<TreeZnode> znodes) => SubtreeDeletion.PlanAsync(
-        znodes.Select(static znode => (znode.Path, znode.Stat)).ToAsyncEnumerable(),
-        static (path, stat) => new PlannedChange(PlannedChange.Delete, path) { Basis = stat });
-
-    private static string CheckRemovable(string path) =>
-        path == "/" ? throw ConsoleException.BadRequest("The root cannot be deleted or renamed.") : path;
-
-    private static bool IsEphemeral(TreeZnode znode) => znode.Stat!.Value.EphemeralOwner != 0;
-
-    private static string Count(int znodes) => znodes == 1 ? "1 znode" : $"{znodes:N0} znodes";
+    private string CheckRemovable(string path) => ServerPaths.IsPermanent(client, path)
+        ? throw ConsoleException.BadRequest(path == "/" ? "The root cannot be deleted." : $"{path} belongs to the server.")
+        : path;
 }

@@ -27,7 +27,7 @@ internal static class AclFields
         var acl = new List<Acl>();
         for (int row = 0; row < AclPlans.MaxEntries; row++)
         {
-            var permissions = form.Fields.GetValueOrDefault($"permissions{row}")
+            var permissions = form.Fields.All.GetValueOrDefault($"permissions{row}")
                 .Aggregate(Permissions.None, static (all, name) => all | Parse(name));
             if (permissions == Permissions.None)
                 continue;

@@ -27,7 +27,7 @@ public sealed record ChildRow(string Name, Stat? Stat, ValuePreview? Preview)
         return await ReadAhead.SelectAsync(list.Znodes, ReadRowAsync).Select(static read => read.Result).ToListAsync(request.Token);
 
         async Task<ChildRow> ReadRowAsync(ListedZnode listed) =>
-            !shortest.Contains(listed) ? new ChildRow(listed.Name, listed.Stat, null)
+            listed.Match is not null || !shortest.Contains(listed) ? new ChildRow(listed.Name, listed.Stat, listed.Match)
             : await PermittedReads.DataAsync(client, Paths.Child(request.Path, listed.Name), request.Token) is { } znode
                 ? new ChildRow(listed.Name, znode.Stat, ValuePreview.Of(znode.Data.Span))
                 : new ChildRow(listed.Name, null, null);

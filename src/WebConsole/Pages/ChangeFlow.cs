@@ -1,15 +1,16 @@
 using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Forms;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.WebConsole.Pages;
 
-/// <summary>The steps of every change: a form, a summary, and the confirmation. After an error, the form keeps its
-/// content.</summary>
+/// <summary>The steps of every change of znodes: a form, a summary, and the confirmation.</summary>
 internal static class ChangeFlow
 {
     private const string Confirm = "confirm";
     private const string Accept = "accept";
     private const string Back = "back";
+    private const string Opened = "opened";
 
     public static async Task OpenAsync(ConsoleRequest request, string action)
     {
@@ -19,10 +20,10 @@ internal static class ChangeFlow
             case "edit":
                 var znode = await (await request.GetClientAsync()).GetDataAsync(request.Path, request.Token);
                 (fields["format"], fields["data"]) = EditableData.Encode(znode.Data.Span);
-                fields["opened"] = Ids.Format(znode.Stat.Mzxid);
+                fields[Opened] = Ids.Format(znode.Stat.Mzxid);
                 break;
             case "acl":
-                (var acl, fields["opened"]) = await new AclPlans(request, await request.GetClientAsync()).OpenAsync();
+                (var acl, fields[Opened]) = await new AclPlans(request, await request.GetClientAsync()).OpenAsync();
                 AclFields.Write(acl, fields);
                 break;
             case "copy" or "rename":
@@ -32,56 +33,78 @@ internal static class ChangeFlow
                 fields["change"] = request.Query("change");
                 break;
         }
-        var form = new ChangeForm(action, fields);
+        // After its Back button, a browser fetches the editor again, and puts the user's earlier text into it. That text is
+        // based on the earlier version, so the version must be in the URL.
+        if (fields.TryGetValue(Opened, out var version))
+        {
+            if (request.Query(Opened).Length == 0)
+            {
+                request.Http.Response.SeeOther(Urls.Of(action, request.Path).With((Opened, version)));
+                return;
+            }
+            fields[Opened] = request.Query(Opened);
+        }
+        request.Form = new FormFields(fields);
+        await ShowAsync(request, action);
+    }
+
+    /// <summary>Shows the form with the request's fields, or the summary of an action that has no form.</summary>
+    public static async Task ShowAsync(ConsoleRequest request, string action)
+    {
+        var form = FormOf(request, action);
         await ShowAsync(request, form.HasInput ? form : form with { Plan = await PlanAsync(request, form) });
     }
 
-    public static async Task SubmitAsync(ConsoleRequest request, string action)
+    public static async Task<FormOutcome> SubmitAsync(ConsoleRequest request, string action)
     {
-        var sent = await request.ReadFormAsync();
-        var form = new ChangeForm(action, sent.Where(static field => field.Key is not (Confirm or Accept or Back)).ToDictionary());
-        try
-        {
-            if (!sent.ContainsKey(Back) || !form.HasInput)
-                form = form with { Plan = await PlanAsync(request, form) };
-            if (form.Plan is { } plan && sent.TryGetValue(Confirm, out var reviewed))
-            {
-                bool isCurrent = reviewed == plan.Fingerprint;
-                if (isCurrent && (plan.Risks.Count == 0 || sent.ContainsKey(Accept)))
-                {
-                    request.Http.Response.SeeOther(Urls.Tree(await plan.ApplyAsync(request)).With(("done", action)));
-                    return;
-                }
-                request.Http.Response.StatusCode = StatusCodes.Status409Conflict;
-                form = form with
-                {
-                    Error = isCurrent
-                        ? "Nothing was changed, because you have not accepted the warning."
-                        : "Nothing was changed, because another client was faster. Review the new summary.",
-                };
-            }
-        }
-        catch (Exception e) when (form.HasInput && ConsoleException.Of(e) is { } failure)
-        {
-            request.Http.Response.StatusCode = failure.Status;
-            form = form with { Plan = null, Error = failure.Message };
-        }
-        await ShowAsync(request, form);
+        var form = FormOf(request, action);
+        if (request.Form.Has(Back) && form.HasInput)
+            return Show(form);
+        var plan = await PlanAsync(request, form);
+        form = form with { Plan = plan };
+        if (request.Form.Find(Confirm) is not { } reviewed)
+            return Show(form);
+        if (reviewed != plan.Fingerprint)
+            return Show(form, "Nothing was changed, because another client was faster. Review the new summary.");
+        if (plan.Risks.Count > 0 && !request.Form.Has(Accept))
+            return Show(form, "Nothing was changed, because you have not accepted the warning.");
+        return new FormOutcome.Done(Urls.Tree(await plan.ApplyAsync(request)), ResultOf(action));
     }
+
+    private static ChangeForm FormOf(ConsoleRequest request, string action) =>
+        new(action, request.Form.Without(Confirm, Accept, Back));
+
+    private static FormOutcome.Next Show(ChangeForm form, string? conflict = null) => new(request =>
+    {
+        if (conflict is not null)
+            (request.Http.Response.StatusCode, request.Error) = (StatusCodes.Status409Conflict, conflict);
+        return ShowAsync(request, form);
+    });
+
+    private static string ResultOf(string action) => action switch
+    {
+        "create" => "Created.",
+        "edit" => "Saved.",
+        "acl" => "The ACL was saved.",
+        "copy" => "Copied. This is the copy.",
+        "rename" => "Renamed.",
+        "delete" => "Deleted. This is the parent.",
+        _ => "Restored.",
+    };
 
     private static async Task<ChangePlan> PlanAsync(ConsoleRequest request, ChangeForm form)
     {
         var client = await request.GetClientAsync();
         var znodes = new ZnodePlans(request, client);
         var subtrees = new SubtreePlans(request, client);
-        string[] selected = [.. form.Fields.GetValueOrDefault("child").OfType<string>()];
+        string[] selected = [.. form.Fields.All.GetValueOrDefault("child").OfType<string>()];
         return await (form.Action switch
         {
-            "create" => znodes.CreateAsync(form["name"], Data(), form["sequential"] == "true", form["access"]),
-            "edit" => znodes.SetAsync(Data(), form["opened"]),
-            "acl" => new AclPlans(request, client).SetAsync(AclFields.Read(form), form["opened"]),
-            "restore" => znodes.RestoreAsync(form["change"]),
-            "copy" or "rename" => subtrees.CopyAsync(form["target"], isRename: form.Action == "rename"),
+            "create" => znodes.CreateAsync(form["name"].Trim(), Data(), form["sequential"] == "true", form["access"]),
+            "edit" => znodes.SetAsync(Data(), form[Opened]),
+            "acl" => new AclPlans(request, client).SetAsync(AclFields.Read(form), form[Opened]),
+            "restore" => new RestorePlans(request, client).RestoreAsync(form["change"]),
+            "copy" or "rename" => subtrees.CopyAsync(form["target"].Trim(), isRename: form.Action == "rename"),
             _ when form["selection"] == "true" && selected.Length == 0 =>
                 throw ConsoleException.BadRequest("Select the children to delete first."),
             _ => subtrees.DeleteAsync(selected),

@@ -1,17 +1,14 @@
 using Coordination.WebConsole.Changing;
-using Microsoft.Extensions.Primitives;
+using Coordination.WebConsole.Forms;
 
 namespace Coordination.WebConsole.Pages;
 
 /// <summary>What the user has entered for a change. Every step of the change sends all fields again.</summary>
 /// <param name="Action">One of <see cref="Actions"/>.</param>
 /// <param name="Fields">The fields of the form.</param>
-public sealed record ChangeForm(string Action, IReadOnlyDictionary<string, StringValues> Fields)
+public sealed record ChangeForm(string Action, FormFields Fields)
 {
     public static IReadOnlyList<string> Actions { get; } = ["create", "edit", "acl", "copy", "rename", "delete", "restore"];
-
-    /// <summary>Why the change was not applied; null if there was no error.</summary>
-    public string? Error { get; init; }
 
     /// <summary>The plan to review; null while the user fills in the form.</summary>
     public ChangePlan? Plan { get; init; }
@@ -21,5 +18,5 @@ public sealed record ChangeForm(string Action, IReadOnlyDictionary<string, Strin
 
     public string Title => Action == "acl" ? "Edit the ACL of" : char.ToUpperInvariant(Action[0]) + Action[1..];
 
-    public string this[string name] => Fields.GetValueOrDefault(name).FirstOrDefault() ?? "";
+    public string this[string name] => Fields[name];
 }

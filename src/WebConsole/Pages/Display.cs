@@ -11,6 +11,18 @@ internal static class Display
 
     public static string Count(long number, string one, string many) => $"{Number(number)} {(number == 1 ? one : many)}";
 
+    /// <summary>Turns a message of the tool into a sentence. The name of a server at its beginning keeps its case.</summary>
+    public static string Sentence(string text) =>
+        (text.Split(' ')[0].Contains(':') ? text : char.ToUpperInvariant(text[0]) + text[1..]).TrimEnd('.') + ".";
+
+    /// <summary>A path or a name in which the spaces around each name are visible.</summary>
+    public static string Path(string path) => string.Join('/', path.Split('/').Select(static name =>
+    {
+        string inner = name.Trim(' ');
+        int leading = name.Length - name.TrimStart(' ').Length;
+        return new string('␣', leading) + inner + new string('␣', name.Length - leading - inner.Length);
+    }));
+
     public static string Bytes(long? bytes) => bytes switch
     {
         null => Unknown,
@@ -29,6 +41,11 @@ internal static class Display
         < 48 * 3_600_000 => $"{milliseconds / 3_600_000} h",
         _ => $"{Number(milliseconds / (24 * 3_600_000))} days",
     };
+
+    /// <summary>Names the types that the server deletes by itself; null for others.</summary>
+    public static string? Expiry(CreateOptions type) => type.TimeToLive is { } time
+        ? $"time to live of {Duration((long)time.TotalMilliseconds)}"
+        : type.Mode == CreateMode.Container ? "container" : null;
 
     public static string Milliseconds(double? time) =>
         time is null ? Unknown : FormattableString.Invariant($"{time:#,0.#} ms");

@@ -1,3 +1,5 @@
+using Coordination.WebConsole.Forms;
+
 namespace Coordination.WebConsole.Pages;
 
 /// <summary>A request that has failed.</summary>
@@ -12,6 +14,7 @@ internal static class ErrorPages
     public static Task ShowAsync(ConsoleRequest request, ConsoleException failure)
     {
         request.Http.Response.StatusCode = failure.Status;
+        request.Error = null;
         if (failure.Status == StatusCodes.Status401Unauthorized)
             return LoginModel.ShowAsync(request, new LoginModel(failure.Message, Name: "", ReturnUrl: null));
         string title = failure.Status switch

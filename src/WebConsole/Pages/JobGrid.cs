@@ -57,9 +57,11 @@ public sealed record JobGrid(string Step, int Back, IReadOnlyList<DateTimeOffset
                 var beginning = covering.FindAll(span => span.From >= from
                     || (span.HasEnded ? ticks.Exists(result => result.Tick < span.Until) : from == columns[0]));
                 bool isMerged = from < keptSince && covering.Exists(static span => span.HasEnded);
+                string url = Urls.Of("job", job.Path).With(
+                    ("from", JobSpan.Exact(from)), ("until", JobSpan.Exact(until)), ("step", step), ("back", $"{back}"));
                 return beginning.Count > 0
-                    ? Describe(job.Path, "mark", beginning, from, until)
-                    : Describe(job.Path, isMerged ? "band" : "line", covering, from, until);
+                    ? Describe(url, "mark", beginning, from)
+                    : Describe(url, isMerged ? "band" : "line", covering, from);
             }
         }
     }
@@ -67,15 +69,14 @@ public sealed record JobGrid(string Step, int Back, IReadOnlyList<DateTimeOffset
     internal string Label(DateTimeOffset column) =>
         column.ToString(Step switch { "minute" => "mm", "hour" => "HH", _ => "dd" }, CultureInfo.InvariantCulture);
 
-    private static JobGridCell Describe(string path, string shape, List<JobSpan> spans, DateTimeOffset from, DateTimeOffset until)
+    private static JobGridCell Describe(string url, string shape, List<JobSpan> spans, DateTimeOffset from)
     {
         var inside = spans.ToLookup(static span => span.State);
         var states = States.Where(state => inside.Contains(state.Name)).DefaultIfEmpty(States[^1]).ToList();
         string text = string.Join("; ", states.Select(state => inside[state.Name].FirstOrDefault()?.Detail ?? state.Name));
-        string url = Urls.Of("job", path).With(("from", JobSpan.Exact(from)), ("until", JobSpan.Exact(until)));
         string symbol = shape == "mark" ? states[0].Symbol : "";
         string origin = shape == "line" && spans.Count > 0 ? "an earlier tick: " : "";
-        return new JobGridCell(shape, states[0].Name, symbol, Printable.Line($"{Display.Utc(from)}: {origin}{text}"), url);
+        return new JobGridCell(shape, states[0].Name, symbol, Printable.Lines($"{Display.Utc(from)}: {origin}{text}"), url);
     }
 }
 

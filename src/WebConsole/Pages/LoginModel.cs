@@ -1,3 +1,5 @@
+using Coordination.WebConsole.Forms;
+
 namespace Coordination.WebConsole.Pages;
 
 /// <summary>The login form.</summary>
@@ -9,6 +11,9 @@ public sealed record LoginModel(string? Message, string Name, string? ReturnUrl)
     private const int MaxFormLength = 32 * 1024;
 
     public string Hint { get; private init; } = "";
+
+    /// <summary>The fields of a form that was sent without a login; null if there is none.</summary>
+    public FormFields? Pending { get; init; }
 
     internal static Task ShowAsync(ConsoleRequest request) => ShowAsync(request, new LoginModel(null, "", request.Query("return")));
 
@@ -52,7 +57,7 @@ public sealed record LoginModel(string? Message, string Name, string? ReturnUrl)
 
     internal static Task LogOutAsync(ConsoleRequest request)
     {
-        request.Services.Logins.Cookie.Delete(request.Http);
+        request.Services.Logins.Cookie.End(request.Http);
         request.Http.Response.SeeOther("/");
         return Task.CompletedTask;
     }

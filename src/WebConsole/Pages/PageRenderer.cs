@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Unicode;
+using Coordination.WebConsole.Forms;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +12,7 @@ namespace Coordination.WebConsole.Pages;
 /// <summary>What the frame of every page shows.</summary>
 /// <param name="Server">The name of the server.</param>
 /// <param name="Path">The znode in the URL.</param>
-/// <param name="Url">The URL to return to after a login.</param>
+/// <param name="Url">The URL of the page, to which its forms are sent, and to which a login returns.</param>
 /// <param name="User">The name of the user; null without a login.</param>
 public sealed record PageFrame(string Server, string Path, string Url, string? User)
 {
@@ -29,6 +30,15 @@ public sealed record PageFrame(string Server, string Path, string Url, string? U
 
     /// <summary>Whether the server could not confirm that it has all acknowledged writes.</summary>
     public bool MayBeOutdated { get; init; }
+
+    /// <summary>What the form that has led to this page has done; null if there was none.</summary>
+    public string? Result { get; init; }
+
+    /// <summary>Why the form of this page has had no effect; null if it was not sent.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The fields of that form.</summary>
+    public FormFields Typed { get; init; } = FormFields.None;
 }
 
 /// <summary>A page, which shows a model that was read before.</summary>
@@ -51,24 +61,23 @@ internal sealed class PageRenderer(ILoggerFactory loggers)
     public async Task ShowAsync<TPage, TModel>(ConsoleRequest request, TModel model)
         where TPage : ConsolePage<TModel>
     {
-        var http = request.Http.Request;
         var user = request.Visitor.User;
-        string url = HttpMethods.IsPost(http.Method)
-            ? Urls.Tree(request.Path)
-            : Urls.Of("", request.UrlPath) + http.QueryString;
-        var frame = new PageFrame(request.Server.Name, request.Path, "/" + url.TrimStart('/'), user?.Name)
+        var frame = new PageFrame(request.Server.Name, request.Path, Urls.Of(request), user?.Name)
         {
             IsReadOnly = user is { IsReadOnly: true },
             CanLogOut = user is { Scheme: not "x509" },
             MayBeOutdated = request.MayBeOutdated,
             HasHistory = request.Server.History is not null,
             HasOrleansDashboard = request.Services.Settings.OrleansDashboard is not null,
+            Result = request.Services.Results.Read(request),
+            Error = request.Error,
+            Typed = request.Form,
         };
         var parameters = new Dictionary<string, object?> { ["Frame"] = frame, ["Model"] = model };
         await using var renderer = new HtmlRenderer(_services, loggers);
         string html = await renderer.Dispatcher.InvokeAsync(async () =>
             (await renderer.RenderComponentAsync<TPage>(ParameterView.FromDictionary(parameters))).ToHtmlString());
-        html = request.Services.Settings.PathPrefix.AddToUrls(html);
+        html = request.Services.Settings.PathPrefix.AddToUrls(FormFlow.AddIds(html));
         await request.Http.Response.WriteAllAsync("text/html; charset=utf-8", Encoding.UTF8.GetBytes(html));
     }
 }

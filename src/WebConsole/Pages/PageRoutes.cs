@@ -1,5 +1,5 @@
 using Coordination.WebConsole.Access;
-using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Reading;
 using Coordination.WebConsole.Servers;
 
@@ -17,16 +17,18 @@ internal static class PageRoutes
         Page<LocksPage, LocksModel>("/locks/{path}", LocksModel.ReadAsync),
         Page<JobsPage, JobsModel>("/jobs/{path}", JobsModel.ReadAsync),
         Page<JobPage, JobModel>("/job/{path}", JobModel.ReadAsync),
-        new("POST", "/job/{path}", RouteAccess.Change, OperateJobAsync),
+        Form("/job/{path}", JobForm.SubmitAsync, Show<JobPage, JobModel>(JobModel.ReadAsync)),
         Page<DeadLettersPage, DeadLettersModel>("/dead-letters/{path}", DeadLettersModel.ReadAsync),
-        new("POST", "/dead-letters/{path}", RouteAccess.Change, DeadLettersModel.SubmitAsync),
+        Form(
+            "/dead-letters/{path}", DeadLettersModel.SubmitAsync,
+            Show<DeadLettersPage, DeadLettersModel>(DeadLettersModel.ReadAsync)),
         Page<QueuesPage, QueuesModel>("/queues/{path}", QueuesModel.ReadAsync),
         Page<SessionsPage, SessionsModel>("/sessions", SessionsModel.ReadAsync),
         Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
         new("GET", "/session/end", RouteAccess.Change, SessionEndModel.ReviewAsync),
-        new("POST", "/session/end", RouteAccess.Change, SessionEndModel.SubmitAsync),
+        Form("/session/end", SessionEndModel.SubmitAsync, SessionEndModel.ReviewAsync),
         new("GET", "/restrictions", RouteAccess.Change, RestrictionsModel.ShowAsync),
-        new("POST", "/restrictions", RouteAccess.Change, RestrictionsModel.SubmitAsync),
+        Form("/restrictions", RestrictionsModel.SubmitAsync, RestrictionsModel.ShowAsync),
         Page<TopPage, TopModel>("/top/{path}", TopModel.ReadAsync),
         Page<ClusterPage, ClusterReport>("/cluster", request => request.Server.ReadClusterAsync(request.Token)),
         Page<SizePage, SizeReport>("/size/{path}", SizeReport.ReadAsync),
@@ -41,29 +43,31 @@ internal static class PageRoutes
         .. ChangeForm.Actions.SelectMany(static action => (Route[])
         [
             new("GET", $"/{action}/{{path}}", RouteAccess.Change, request => ChangeFlow.OpenAsync(request, action)),
-            new("POST", $"/{action}/{{path}}", RouteAccess.Change, request => ChangeFlow.SubmitAsync(request, action)),
+            Form(
+                $"/{action}/{{path}}", request => ChangeFlow.SubmitAsync(request, action),
+                request => ChangeFlow.ShowAsync(request, action)),
         ]),
     ];
 
     private static Route Page<TPage, TModel>(string template, Func<ConsoleRequest, Task<TModel>> read)
         where TPage : ConsolePage<TModel> =>
-        new("GET", template, RouteAccess.Read,
-            async request => await request.Services.Pages.ShowAsync<TPage, TModel>(request, await read(request)));
+        new("GET", template, RouteAccess.Read, Show<TPage, TModel>(read));
+
+    private static Func<ConsoleRequest, Task> Show<TPage, TModel>(Func<ConsoleRequest, Task<TModel>> read)
+        where TPage : ConsolePage<TModel> =>
+        async request => await request.Services.Pages.ShowAsync<TPage, TModel>(request, await read(request));
+
+    private static Route Form(
+        string template, Func<ConsoleRequest, Task<FormOutcome>> submit, Func<ConsoleRequest, Task> showAgain) =>
+        new("POST", template, RouteAccess.Change, new FormFlow(submit, showAgain).HandleAsync) { IsForm = true };
 
     // The target of the form in which the user types a path.
     private static Task OpenAsync(ConsoleRequest request)
     {
         // The browser would resolve dot segments in the new URL, and show another znode.
-        string path = RequestPaths.Check("/" + request.Query("path").Trim('/'));
+        string path = RequestPaths.Check("/" + request.Query("path").Trim().Trim('/'));
         request.Http.Response.SeeOther(request.Query("page") == "history" ? Urls.Of("history", path) : Urls.Tree(path));
         return Task.CompletedTask;
-    }
-
-    private static async Task OperateJobAsync(ConsoleRequest request)
-    {
-        var form = await request.ReadFormAsync();
-        await JobOperations.SendAsync(request, name => form[name].FirstOrDefault());
-        request.Http.Response.SeeOther(Urls.Of("job", request.Path));
     }
 
     private static async Task DownloadAsync(ConsoleRequest request)

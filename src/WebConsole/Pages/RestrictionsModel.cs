@@ -1,5 +1,6 @@
 using Coordination.Inspection.Control;
 using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Forms;
 
 namespace Coordination.WebConsole.Pages;
 
@@ -12,13 +13,26 @@ public sealed class RestrictionsModel
         await request.Services.Pages.ShowAsync<RestrictionsPage, RestrictionsModel>(
             request, new RestrictionsModel { All = (await Restricting.ListAsync(request)).Restrictions });
 
-    internal static async Task SubmitAsync(ConsoleRequest request)
+    internal static async Task<FormOutcome> SubmitAsync(ConsoleRequest request)
     {
-        var form = await request.ReadFormAsync();
-        string rate = form["block"] == "true" ? "0" : $"{form["rate"]}";
-        await (form["lift"] is [{ } client]
-            ? Restricting.LiftAsync(request, client)
-            : Restricting.SetAsync(request, $"{form["client"]}", rate, $"{form["for"]}"));
-        request.Http.Response.SeeOther("/restrictions");
+        const string Page = "/restrictions";
+        var form = request.Form;
+        if (form.Find("lift") is { } lifted)
+        {
+            await Restricting.LiftAsync(request, lifted);
+            return new FormOutcome.Done(Page, $"The restriction of {lifted} is lifted.");
+        }
+        bool blocks = form["block"] == "true";
+        var change = Restricting.Read(form["client"], blocks ? null : form["rate"], form["for"]);
+        if (change.Client == $"ip:{request.Visitor.Remote.Address}" && !form.Has(Question.Confirm))
+        {
+            throw new QuestionException(new Question(
+                "Restrict your own address?",
+                $"Your requests come from {request.Visitor.Remote.Address}, which may be a proxy. The restriction applies to all "
+                + "clients and to the HTTP API there. The pages of the console continue to work for users who are logged in.",
+                blocks ? "Block" : "Limit", form));
+        }
+        await Restricting.SendAsync(request, change);
+        return new FormOutcome.Done(Page, $"{change.Client} is {(blocks ? "blocked" : "limited")}.");
     }
 }

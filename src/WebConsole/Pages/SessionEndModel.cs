@@ -1,10 +1,11 @@
 using Coordination.Inspection.Sessions;
 using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Pages;
 
-/// <summary>A session with what it holds, before or after an administrator has ended it.</summary>
+/// <summary>A session with what it holds, before an administrator ends it.</summary>
 public sealed class SessionEndModel
 {
     internal SessionInfo Session { get; private init; } = null!;
@@ -13,8 +14,6 @@ public sealed class SessionEndModel
 
     /// <summary>The number of further ephemeral znodes, which may not be read or are too many.</summary>
     internal int Unlisted { get; private init; }
-
-    internal bool HasEnded { get; private init; }
 
     internal static async Task ReviewAsync(ConsoleRequest request)
     {
@@ -29,20 +28,12 @@ public sealed class SessionEndModel
         });
     }
 
-    internal static async Task SubmitAsync(ConsoleRequest request)
+    internal static async Task<FormOutcome> SubmitAsync(ConsoleRequest request)
     {
-        if ((await request.ReadFormAsync())["confirm"] != "true")
-        {
-            await ReviewAsync(request);
-            return;
-        }
-        var (id, count, paths) = await SessionEnding.SendAsync(request, isDryRun: false);
-        await request.Services.Pages.ShowAsync<SessionEndPage, SessionEndModel>(request, new SessionEndModel
-        {
-            Session = new SessionInfo(id),
-            Holdings = [.. paths.Order(StringComparer.Ordinal).Select(static path => new Holding(path, "deleted"))],
-            Unlisted = count - paths.Count,
-            HasEnded = true,
-        });
+        if (request.Form[Question.Confirm] != "true")
+            return new FormOutcome.Next(ReviewAsync);
+        var (id, count, _) = await SessionEnding.SendAsync(request, isDryRun: false);
+        return new FormOutcome.Done(
+            "/locks", $"The session {id} has ended. It had {Display.Count(count, "ephemeral znode", "ephemeral znodes")}.");
     }
 }

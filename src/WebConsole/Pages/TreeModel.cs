@@ -1,3 +1,4 @@
+using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Reading;
 
 namespace Coordination.WebConsole.Pages;
@@ -15,17 +16,22 @@ public sealed record TreeModel(Stat Stat, DataView Data, ChildList Children, IRe
 
     public bool IsFirstPage { get; private init; }
 
-    /// <summary>The action that has led to this page; empty if there is none.</summary>
-    public string Done { get; private init; } = "";
+    public bool SearchesValues { get; private init; }
+
+    /// <summary>The mode and the time to live; null if the server does not report them.</summary>
+    public CreateOptions? Type { get; private init; }
+
+    /// <summary>Whether the server never deletes the znode.</summary>
+    public bool IsPermanent { get; private init; }
 
     internal static async Task<TreeModel> ReadAsync(ConsoleRequest request)
     {
         var client = await request.GetClientAsync();
         var znode = await client.GetDataAsync(request.Path, request.Token);
         string search = request.Query("search"), after = request.Query("after");
-        bool isDeep = request.Flag("deep");
-        var children = isDeep && search.Length > 0
-            ? await ChildList.SearchDescendantsAsync(request, search, PageSize)
+        bool isDeep = request.Flag("deep"), inValues = request.Flag("values");
+        var children = search.Length > 0 && (isDeep || inValues)
+            ? await ChildList.SearchDescendantsAsync(request, search, inValues, PageSize)
             : await ChildList.ReadAsync(request, after, search, PageSize);
         var acl = await client.GetAclAsync(request.Path, request.Token);
         var data = DataView.Of(znode.Data, request.Query("view"), request.Flag("all"));
@@ -36,7 +42,9 @@ public sealed record TreeModel(Stat Stat, DataView Data, ChildList Children, IRe
             Search = search,
             SearchesDescendants = isDeep,
             IsFirstPage = after.Length == 0,
-            Done = request.Query("done"),
+            SearchesValues = inValues,
+            Type = await ZnodeType.ReadAsync(client, request.Path, request.Token),
+            IsPermanent = ServerPaths.IsPermanent(client, request.Path),
         };
     }
 }

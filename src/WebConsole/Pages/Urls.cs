@@ -1,3 +1,5 @@
+using Coordination.WebConsole.Forms;
+
 namespace Coordination.WebConsole.Pages;
 
 /// <summary>Builds the URLs of pages. They begin at the root; <see cref="PathPrefix"/> completes them later.</summary>
@@ -8,6 +10,13 @@ internal static class Urls
     /// <summary>The URL of a page for a znode.</summary>
     public static string Of(string page, string path) =>
         $"/{page}{(path == "/" ? "" : string.Join('/', path.Split('/').Select(Uri.EscapeDataString)))}";
+
+    /// <summary>The URL of a request, without the result of an earlier form.</summary>
+    public static string Of(ConsoleRequest request) => ("/" + Of("", request.UrlPath).TrimStart('/')).With(
+    [
+        .. request.Http.Request.Query.Where(static parameter => parameter.Key != ResultMessages.Parameter)
+            .Select(static parameter => (Uri.EscapeDataString(parameter.Key), parameter.Value[0])),
+    ]);
 
     /// <summary>Adds the parameters that are not empty to a URL without parameters.</summary>
     public static string With(this string url, params (string Name, string? Value)[] parameters) =>

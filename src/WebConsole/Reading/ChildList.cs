@@ -1,3 +1,5 @@
+using System.Text;
+using Coordination.Inspection.Searching;
 using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Servers;
 
@@ -6,7 +8,11 @@ namespace Coordination.WebConsole.Reading;
 /// <summary>A znode in a list.</summary>
 /// <param name="Name">Its path below the listed znode.</param>
 /// <param name="Stat">Its Stat; null if it may not be read.</param>
-public sealed record ListedZnode(string Name, Stat? Stat);
+public sealed record ListedZnode(string Name, Stat? Stat)
+{
+    /// <summary>The line of its data in which a search has found its text; null if there is none.</summary>
+    internal ValuePreview? Match { get; init; }
+}
 
 /// <summary>A page of children, or the first descendants that match a search.</summary>
 /// <param name="Znodes">The znodes.</param>
@@ -34,14 +40,26 @@ public sealed record ChildList(IReadOnlyList<ListedZnode> Znodes, bool HasMore, 
             PermittedReads.OrAsync(null, () => client.ExistsAsync(Paths.Child(request.Path, name), request.Token).AsTask());
     }
 
-    internal static async Task<ChildList> SearchDescendantsAsync(ConsoleRequest request, string search, int max)
+    /// <summary>Searches all levels for a text in any case, as <c>find</c> and <c>grep</c> do.</summary>
+    internal static async Task<ChildList> SearchDescendantsAsync(ConsoleRequest request, string search, bool inValues, int max)
     {
-        var scan = new TreeScan(request);
+        var scan = new TreeScan(request) { WithData = inValues };
         int prefix = Paths.Child(request.Path, "").Length;
-        var matches = scan.ReadAsync(request.Path)
-            .Where(znode => znode.Depth > 0 && znode.Name.Contains(search, StringComparison.OrdinalIgnoreCase))
-            .Select(znode => new ListedZnode(znode.Path[prefix..], znode.Stat));
+        var names = ZnodeFilter.ContainingName(search);
+        var values = inValues ? new DataPattern(search, isFixed: true, ignoresCase: true) : null;
+        var matches = scan.ReadAsync(request.Path).Where(static znode => znode.Depth > 0).Select(Find).OfType<ListedZnode>();
         var (found, hasMore) = await NamePages.TakeAsync(matches, static znode => znode.Name, max, request.Token);
         return new ChildList(found, hasMore, scan.Notes);
+
+        ListedZnode? Find(TreeZnode znode)
+        {
+            var match = values?.Find(znode.Data.Span);
+            if (inValues ? match is null : !names.Matches(znode))
+                return null;
+            return new ListedZnode(znode.Path[prefix..], znode.Stat)
+            {
+                Match = match is { Lines: [var line, ..] } ? ValuePreview.Of(Encoding.UTF8.GetBytes(line.Text)) : null,
+            };
+        }
     }
 }

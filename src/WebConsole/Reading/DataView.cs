@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using System.Xml;
 using System.Xml.Linq;
@@ -13,7 +14,7 @@ namespace Coordination.WebConsole.Reading;
 /// <param name="Views">The views that suit the data, the best one first.</param>
 /// <param name="Text">The text, with escapes for invisible characters.</param>
 /// <param name="IsTruncated">Whether the text is only the beginning.</param>
-public sealed record DataView(string View, IReadOnlyList<string> Views, string Text, bool IsTruncated)
+public sealed partial record DataView(string View, IReadOnlyList<string> Views, string Text, bool IsTruncated)
 {
     private const string Decoded = "decoded";
     private const int MaxPreview = 32 * 1024;
@@ -86,13 +87,20 @@ public sealed record DataView(string View, IReadOnlyList<string> Views, string T
             var options = new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
             using (var writer = new Utf8JsonWriter(output, options))
                 document.WriteTo(writer);
-            return Utf8.IsValid(data.Span) ? output.ToArray() : null;
+            return Utf8.IsValid(data.Span) ? RestoreSurrogates(output.ToArray()) : null;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
             return null;
         }
     }
+
+    // The encoder escapes every character outside the basic plane, such as an emoji.
+    private static byte[] RestoreSurrogates(byte[] json) => Encoding.UTF8.GetBytes(Escape().Replace(
+        Encoding.UTF8.GetString(json), static match => match.Length == 2 ? match.Value : Regex.Unescape(match.Value)));
+
+    [GeneratedRegex(@"\\\\|\\uD[89AB][0-9A-F]{2}\\uD[C-F][0-9A-F]{2}")]
+    private static partial Regex Escape();
 
     // The default settings of the reader reject document types, whose entities it would otherwise expand.
     private static byte[]? FormatXml(ReadOnlyMemory<byte> data)

@@ -21,6 +21,9 @@ public sealed record Participant(string Znode, bool IsHolder, DateTimeOffset Sin
 
     public SessionInfo? Session { get; init; }
 
+    /// <summary>The lock delay of a lost holder, if the client waits only for that.</summary>
+    internal TimeSpan AwaitedDelay { get; init; }
+
     internal static string Preview(ReadOnlySpan<byte> data) =>
         data.Length > MaxData ? Printable.Data(data[..MaxData]) + "…" : Printable.Data(data);
 }
@@ -111,6 +114,7 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
         {
             Mode = !isReadWrite ? null : contender.Kind == RecipeKind.Read ? "read" : "write",
             MayHold = contender.MayHold,
+            AwaitedDelay = contender.IsHolder ? TimeSpan.Zero : contender.Delay,
             Session = sessionOf(contender.Session),
         });
         int holders = contenders.Count(static contender => contender.IsHolder);

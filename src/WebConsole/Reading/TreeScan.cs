@@ -12,6 +12,9 @@ internal sealed class TreeScan(ConsoleRequest request)
 
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>Whether the data is read, too.</summary>
+    public bool WithData { get; init; }
+
     public bool IsTruncated { get; private set; }
 
     public List<string> Notes
@@ -34,12 +37,15 @@ internal sealed class TreeScan(ConsoleRequest request)
         try
         {
             long started = Stopwatch.GetTimestamp();
-            await foreach (var znode in request.Server.ReadTreeAsync(request, root))
+            var znodes = WithData
+                ? new TreeReader(await request.GetClientAsync()) { WithData = true }.ReadAsync(root, request.Token)
+                : request.Server.ReadTreeAsync(request, root);
+            await foreach (var znode in znodes)
             {
                 if (znode.Stat is null && _unreadable++ == 0)
                     _firstUnreadable = znode.Path;
                 yield return znode;
-                if (++_count % 1024 == 0 && Stopwatch.GetElapsedTime(started) > TimeLimit)
+                if ((++_count % 1024 == 0 || WithData) && Stopwatch.GetElapsedTime(started) > TimeLimit)
                 {
                     IsTruncated = true;
                     yield break;

@@ -10,7 +10,7 @@ internal sealed class ClientPool : IAsyncDisposable
 
     private static readonly TimeSpan _maxIdleTime = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<(string? User, string? Password, IPAddress Address), PooledClient> _clients = [];
+    private readonly Dictionary<(string? User, string? Password, IPAddress Address, bool IsOperator), PooledClient> _clients = [];
     private readonly IConsoleServer _server;
     private readonly Timer _timer;
     private bool _isDisposed;
@@ -25,7 +25,7 @@ internal sealed class ClientPool : IAsyncDisposable
     public ClientLease Lease(Visitor visitor)
     {
         // A client with a former password retries its login without end, so a new password needs another client.
-        var key = (visitor.User?.ToString(), visitor.User?.Password, visitor.Remote.Address);
+        var key = (visitor.User?.ToString(), visitor.User?.Password, visitor.Remote.Address, visitor.IsOperator);
         lock (_clients)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -89,7 +89,7 @@ internal sealed class ClientPool : IAsyncDisposable
         }
     }
 
-    private Task Close((string?, string?, IPAddress) key)
+    private Task Close((string?, string?, IPAddress, bool) key)
     {
         _clients.Remove(key, out var pooled);
         return Task.Run(async () => await pooled!.Client.DisposeAsync());

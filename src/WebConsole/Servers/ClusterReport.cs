@@ -13,6 +13,9 @@ public sealed record ClusterReport(
 /// <param name="Address">The address for clients.</param>
 public sealed record ServerReport(string Address)
 {
+    /// <summary>The number by which findings name the silo; in an ensemble, the server id.</summary>
+    public int? Id { get; init; }
+
     /// <summary>Leader, follower, observer, standalone or read-only.</summary>
     public string? Role { get; init; }
 

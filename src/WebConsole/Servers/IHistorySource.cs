@@ -1,3 +1,5 @@
+using Coordination.Inspection.Restoring;
+
 namespace Coordination.WebConsole.Servers;
 
 /// <summary>Reads past changes from the log.</summary>
@@ -6,10 +8,13 @@ internal interface IHistorySource
     /// <summary>Returns the changes of the request's znode that the visitor may read, newest first.</summary>
     Task<HistoryPage> ReadAsync(ConsoleRequest request, HistorySearch search);
 
-    /// <summary>Returns a change of the request's znode with its ACL, and searches further than a page for its earlier
-    /// data.</summary>
+    /// <summary>Returns a change of the request's znode, and searches further than a page for its earlier data.</summary>
     /// <returns>Null if the log no longer contains it.</returns>
     Task<HistoryEntry?> FindAsync(ConsoleRequest request, string id);
+
+    /// <summary>Reads the ACL and the type that a znode had at a zxid, as <c>undo</c> does. The znode must have been deleted
+    /// since.</summary>
+    Task<EarlierTree> ReadAccessAsync(ConsoleRequest request, string path, long zxid);
 }
 
 /// <summary>A part of the history.</summary>
@@ -37,6 +42,9 @@ public sealed record HistoryEntry(string Id, long Zxid, DateTimeOffset Time, Zno
 
     /// <summary>The data before the change; null if the znode did not exist, or if it is unknown.</summary>
     public byte[]? Before { get; init; }
+
+    /// <summary>Whether the empty data before the change was null.</summary>
+    public bool WasNull { get; init; }
 
     /// <summary>The data after the change; null if the znode was deleted, or if it is unknown.</summary>
     public byte[]? After { get; init; }

@@ -1,6 +1,7 @@
 using Coordination.Inspection.Servers;
 using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Access;
+using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Reading;
 
 namespace Coordination.WebConsole.Servers;
@@ -92,8 +93,8 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
         var status = await ClusterStatus.ReadAsync(queries, MaxLag, cancellationToken);
         return new ClusterReport(
             [.. status.Servers.Select(Describe)],
-            [.. status.Findings.Select(static finding => finding with { Text = Sentence(finding.Text) })],
-            [.. status.Hints.Select(Sentence)]);
+            [.. status.Findings.Select(static finding => finding with { Text = Display.Sentence(finding.Text) })],
+            [.. status.Hints.Select(Display.Sentence)]);
     }
 
     public Task<FigureReport> ReadFiguresAsync(int seconds, CancellationToken cancellationToken) =>
@@ -126,10 +127,6 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
         FlushMilliseconds = server.FlushMilliseconds,
         Elections = server.Elections,
     };
-
-    // A text may begin with the name of a server, which keeps its case.
-    private static string Sentence(string text) =>
-        (text.Split(' ')[0].Contains(':') ? text : char.ToUpperInvariant(text[0]) + text[1..]).TrimEnd('.') + ".";
 
     private sealed record SortedNames((CoordinationClient Client, string Path, long Pzxid, int Aversion) Key, string[] Names);
 }

@@ -150,7 +150,7 @@ internal sealed class ConnectRequestHandler(
         var identities = client.GetIdentities(options.Authentication).Concat(client.Peer).ToArray();
         string principal = Principal.Of(identities);
         // It may be the superuser, who has not logged in yet. Otherwise it reconnects in a loop, and leaves a session each time.
-        if (capacity.Restrictions.Find(identities) is { Pacer: null })
+        if (capacity.Restrictions.Find(identities, client.Remote) is { Pacer: null })
             await Task.Delay(TimeSpan.FromMilliseconds(500), capacity.Time, stopping);
         // The end of the input does not cancel: a client may close its side after its last request, and still read the responses.
         return await capacity.NewSessions.OpenAsync(

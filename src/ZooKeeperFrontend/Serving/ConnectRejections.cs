@@ -96,4 +96,8 @@ internal sealed class Drain
 }
 
 /// <summary>The address of a client that is a part of the silo, and cannot connect to another.</summary>
-internal interface IInProcessEndPoint;
+internal interface IInProcessEndPoint
+{
+    /// <summary>Whether only the restrictions of the client's logins apply, and not that of its address.</summary>
+    bool IgnoresRestrictedAddress => false;
+}

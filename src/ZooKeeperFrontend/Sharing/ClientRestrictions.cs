@@ -1,6 +1,8 @@
+using System.Net;
 using Coordination.Engine.Security;
 using Coordination.Protocol;
 using Coordination.Server.Fairness;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.ZooKeeperFrontend.Sharing;
 
@@ -33,9 +35,11 @@ internal sealed class ClientRestrictions(TimeProvider time)
     }
 
     /// <summary>Returns the strictest restriction of a client's logins and address. The superuser has none.</summary>
-    public ClientRestriction? Find(Identity[] identities)
+    public ClientRestriction? Find(Identity[] identities, EndPoint? remote = null)
     {
         var all = _byClient;
+        if (remote is IInProcessEndPoint { IgnoresRestrictedAddress: true })
+            identities = Array.FindAll(identities, static identity => identity.Scheme != AuthenticationScheme.Ip);
         return all.Count == 0 || AccessRules.IsSuperuser(identities)
             ? null
             : identities.Select(identity => all.GetValueOrDefault(Principal.NameOf(identity))).OfType<ClientRestriction>()

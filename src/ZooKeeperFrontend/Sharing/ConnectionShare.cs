@@ -65,7 +65,7 @@ internal sealed class ConnectionShare(
             return;
         _wasDisconnected |= _caller is null && capacity.Disconnected.Find(SessionId) is not null;
         (_caller, _restrictions) = (authentication.Caller, capacity.Restrictions.Version);
-        _restriction = capacity.Restrictions.Find(_caller.SharingIdentities);
+        _restriction = capacity.Restrictions.Find(_caller.SharingIdentities, channel.Remote);
         if (_restriction is not null || _wasDisconnected)
             Left = 0;
         string principal = Principal.Of(_caller.SharingIdentities);

@@ -40,6 +40,7 @@ public sealed class AclTests(SharedServers servers)
         Assert.Equal([Acl.Open, other], (await console.Client.GetAclAsync(root)).Entries);
 
         await console.Client.SetDataAsync(root, "new data is no conflict");
+        await tab.Field("Save anyway").CheckAsync();
         await tab.PressAsync("Save");
         await tab.ShowsAsync("The ACL was saved.");
         Assert.Equal(

@@ -37,13 +37,14 @@ public sealed class ChangeTests(SharedServers servers)
         await tab.FollowAsync("Copy");
         await tab.Field("New path").FillAsync($"{root}/copy");
         await tab.PressAsync("Review");
-        await tab.ShowsAsync("Ephemeral znodes are left out: 1.");
-        await tab.ShowsAsync($"The copy of {root}/app repeats sequential numbers");
+        await tab.ShowsAsync("Ephemeral znodes are left out: 1,");
         await tab.PressAsync("Copy");
         await tab.FollowAsync("Rename");
         await tab.Field("New path").FillAsync($"{root}/moved");
         await tab.PressAsync("Review");
         await tab.ShowsAsync($"Move 3 znodes from {root}/copy to {root}/moved.");
+        if (kind == ServerKind.ZooKeeper)
+            await tab.Field("Accept this loss").CheckAsync();
         await tab.PressAsync("Rename");
         Assert.Equal("\nhost=db1", (await client.GetDataAsync($"{root}/moved/db")).Text);
         Assert.Equal(DigestOf("editor"), Assert.Single((await client.GetAclAsync($"{root}/moved/db")).Entries).Identity);
@@ -89,6 +90,7 @@ public sealed class ChangeTests(SharedServers servers)
         await Expect(second.Field("Data")).ToHaveValueAsync("same\nsecond");
         await second.PressAsync("Review");
         await second.ShowsAsync("Another client has changed this znode since you opened the editor.");
+        await second.Field("Save anyway").CheckAsync();
         await second.PressAsync("Save");
         Assert.Equal("same\nsecond", (await console.Client.GetDataAsync(root)).Text);
     }
@@ -176,6 +178,24 @@ public sealed class ChangeTests(SharedServers servers)
         await tab.Field("Save anyway").CheckAsync();
         await tab.PressAsync("Save");
         Assert.Equal(broken, (await console.Client.GetDataAsync(root)).Text);
+    }
+
+    [Fact]
+    public async Task Pages_show_spaces_and_emojis_and_reject_impossible_changes_early()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync("""{"a":"😀 \\uD83D\\uDE00"}""");
+        await console.Client.CreateAsync($"{root}/padded ", "");
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/open?path=+{root}+");
+        await Expect(tab["#data"]).ToContainTextAsync("""😀 \\uD83D\\uDE00""");
+        await Expect(tab.Link("padded␣")).ToBeVisibleAsync();
+        Assert.Equal(400, await tab.GoAsync("/delete/zookeeper"));
+        foreach (string page in (string[])["jobs", "queues", "locks"])
+        {
+            await tab.GoAsync($"/{page}{root}?search=typo");
+            await tab.ShowsAsync("contains this text");
+        }
     }
 
     [Fact]

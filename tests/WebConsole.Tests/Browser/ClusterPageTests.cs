@@ -70,6 +70,12 @@ public sealed class ClusterPageTests(SharedServers servers)
         await Expect(tab["[data-cause=slow-disk] dd"]).ToContainTextAsync(
             ["the limit is 10 ms", "Check the disk", "docs/operate/alerts.md#slow-disk"]);
         await Expect(tab.Main).Not.ToContainTextAsync("No problems were found.");
+        string id = await tab["#cluster tr:has-text('no response') [data-label=Id]"].InnerTextAsync();
+        await Expect(tab["[data-cause=vanished-silo] strong"]).ToContainTextAsync($"Silo {id} at");
+        await tab["[data-cause=vanished-silo] strong"].SelectTextAsync();
+        for (int updates = 0; updates < 2; updates++)
+            await tab.Page.WaitForResponseAsync("**/cluster");
+        Assert.Contains("has vanished", await tab.Page.EvaluateAsync<string>("getSelection().toString()"));
         await tab.Field("Update every second").UncheckAsync();
         Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-cluster-findings"));
 

@@ -36,6 +36,61 @@ public sealed class HistoryTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Restored_child_brings_back_the_ACL_of_its_parent()
+    {
+        var console = await servers.GetAsync();
+        string keys = $"{await console.CreateRootAsync()}/keys";
+        var secret = ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("editor"));
+        await console.Client.CreateAsync(keys, "master", secret);
+        await console.Client.CreateAsync($"{keys}/db", "password", secret);
+        await console.Client.DeleteRecursiveAsync(keys);
+        await using var tab = await servers.OpenAsync(console, "editor");
+
+        foreach (string path in (string[])[$"{keys}/db", keys])
+        {
+            await tab.GoAsync($"/history{path}?only=true");
+            await tab.FollowAsync("Restore previous value");
+            await tab.PressAsync("Restore");
+            Assert.Equal(secret.Acl, (await console.Client.GetAclAsync(keys)).Entries);
+        }
+
+        Assert.Equal("master", (await console.Client.GetDataAsync(keys)).Text);
+    }
+
+    [Fact]
+    public async Task Restore_offers_private_access_if_the_ACL_of_a_parent_is_hidden()
+    {
+        var console = await servers.GetAsync();
+        string keys = $"{await console.CreateRootAsync()}/keys";
+        await console.Client.CreateAsync(keys, "", ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("second")));
+        await console.Client.CreateAsync($"{keys}/db", "open");
+        await console.Client.DeleteRecursiveAsync(keys);
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/history{keys}/db");
+
+        await tab.FollowAsync("Restore previous value");
+        await Expect(tab[".risks"]).ToContainTextAsync($"The earlier ACL of {keys} is hidden");
+        await tab.Field("Restore with access only for me").CheckAsync();
+        await tab.PressAsync("Restore");
+
+        Assert.Equal(ConsoleUnderTest.DigestOf("editor"), Assert.Single((await console.Client.GetAclAsync(keys)).Entries).Identity);
+    }
+
+    [Fact]
+    public async Task Visitor_sees_no_open_child_of_a_protected_parent()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await console.Client.CreateAsync($"{root}/keys", "", ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("editor")));
+        await console.Client.CreateAsync($"{root}/keys/hidden-name", "hidden-value");
+        await console.Client.CreateAsync($"{root}/visible", "");
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/history{root}");
+        await tab.ShowsAsync($"{root}/visible");
+        await Expect(tab.Main).Not.ToContainTextAsync("hidden-");
+    }
+
+    [Fact]
     public async Task History_of_a_subtree_is_paged()
     {
         var console = await servers.GetAsync();

@@ -298,6 +298,29 @@ public sealed class JobsTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Cancelled_retry_keeps_its_error()
+    {
+        var console = await servers.GetAsync();
+        string path = $"{await console.CreateRootAsync()}/job";
+        using var stop = new CancellationTokenSource();
+        var options = new DistributedJobOptions { Retries = 1, RetryDelay = TimeSpan.FromHours(1) };
+        var running = new DistributedJob(console.Client, path, JobSchedule.Every(TimeSpan.FromDays(365)), options)
+            .RunAsync(static (_, _) => throw new IOException("no\ninput"), stop.Token);
+        await Wait.UntilAsync(async () => await console.Client.ExistsAsync(path) is { DataLength: > 0 });
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/job{path}");
+
+        await tab.PressAsync("Run now");
+        await tab.ShowsAsync("waits for a retry");
+        await tab.PressAsync("Cancel");
+
+        await Expect(tab["#results"]).ToContainTextAsync("cancelled by an operator after: no input");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        await console.Client.DeleteRecursiveAsync(path);
+    }
+
+    [Fact]
     public async Task Dead_letters_are_found_and_put_back()
     {
         var console = await servers.GetAsync();

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Coordination.Client.Recipes;
 
 namespace Coordination.WebConsole.Tests.Browser;
@@ -110,10 +109,32 @@ public sealed class LocksTests(SharedServers servers)
 
         await tab.FollowAsync("End session");
         await tab.PressAsync("End the session");
-        await Expect(tab["h1"]).ToHaveTextAsync(new Regex($"The session {id} has ended"));
+        await Expect(tab["#result"]).ToContainTextAsync($"The session {id} has ended");
         await Wait.ForAsync(acquiring);
         await Wait.UntilAsync(() => held.LostToken.IsCancellationRequested);
         Assert.Equal(404, await tab.GoAsync($"/session/end?id={id}"));
+    }
+
+    [Fact]
+    public async Task Next_client_waits_for_the_lock_delay_of_an_ended_session()
+    {
+        var console = await servers.GetAsync();
+        string path = $"{await console.CreateRootAsync()}/lock";
+        await using var holder = await console.ConnectAsync();
+        await new DistributedLock(holder, path) { LockDelay = TimeSpan.FromMinutes(10) }.AcquireAsync();
+        using var stop = new CancellationTokenSource();
+        var acquiring = Task.Run(async () => await new DistributedLock(console.Client, path).AcquireAsync(stop.Token));
+        await Wait.UntilAsync(async () => (await holder.GetChildrenAsync(path)).Names.Count == 3);
+        await using var tab = await servers.OpenAsync(console, "super");
+
+        await tab.GoAsync($"/session/end?id={holder.Session}");
+        await tab.ShowsAsync("after their lock delay");
+        await tab.PressAsync("End the session");
+        await tab.GoAsync($"/locks{path}");
+
+        await Expect(tab["td[data-label=State]"]).ToHaveTextAsync("waits, no. 1 for a lock delay of 10 min");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
     }
 
     // Creates a contender with the name that Curator or kazoo gives it.

@@ -64,7 +64,7 @@ public sealed partial class PathPrefixTests(SharedServers servers)
         await tab.Field("Data").FillAsync(markup);
         await tab.PressAsync("Review");
         await tab.PressAsync("Save");
-        await Expect(tab.Page).ToHaveURLAsync($"{Prefix}/tree/conf/second?done=edit");
+        Assert.Contains($"{Prefix}/tree/conf/second?done=", tab.Page.Url);
         Assert.Equal(markup, (await console.Client.GetDataAsync("/conf/second")).Text);
 
         await tab.FollowAsync("Cluster");

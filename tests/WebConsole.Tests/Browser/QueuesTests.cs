@@ -33,9 +33,10 @@ public sealed class QueuesTests(SharedServers servers)
         await tab.FollowAsync("102 dead letters");
         await tab.FollowAsync("Next page");
         await Expect(tab["td[data-label=Data]"]).ToHaveTextAsync(["order 100", "order 101"]);
-        await tab["summary"].ClickAsync();
         await CheckAppearanceAsync("dead-letters");
-        await tab.PressAsync("Delete 2 dead letters");
+        await tab.PressAsync("Delete all on this page");
+        await CheckAppearanceAsync("question");
+        await tab.PressAsync("Delete");
         await BuryAsync(1);
         if (kind == ServerKind.Silo)
         {

@@ -34,7 +34,9 @@ public sealed class LoginTests(SharedServers servers)
         Assert.DoesNotContain("top secret", (await console.Api("second").GetAsync(url)).Expect(200).Text);
         string change = (await console.Api("editor").GetAsync($"/history{root}")).Text.Split("change=")[1].Split('"')[0];
         (await console.Api("second").GetAsync($"/restore{root}/a?change={change}")).Expect(404);
-        Assert.Contains("Only you get access", (await console.Api("editor").GetAsync($"/restore{root}/a?change={change}")).Text);
+        string summary = (await console.Api("editor").GetAsync($"/restore{root}/a?change={change}")).Expect(200).Text;
+        Assert.Contains("digest:editor: all permissions", summary);
+        Assert.DoesNotContain(DigestOf("editor").Id, System.Net.WebUtility.HtmlDecode(summary));
     }
 
     [Fact]

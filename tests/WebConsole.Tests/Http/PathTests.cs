@@ -22,8 +22,9 @@ public sealed class PathTests(SharedServers servers)
         var created = (await api.PutAsync($"znodes{root}/{sent}?parents=true", "x")).Expect(201);
         Assert.Equal("x", (await client.GetDataAsync($"{root}/{name}")).Text);
         Assert.Equal($"{root}/{name}", (await api.GetAsync(created.Header("Location")!)).Expect(200)["path"]);
-        foreach (string url in (string[])["children", "acl", "size", "locks", "/tree", "/download", "/edit"])
+        foreach (string url in (string[])["children", "acl", "size", "locks", "/tree", "/download"])
             (await api.GetAsync($"{url}{root}/{sent}")).Expect(200);
+        (await api.GetAsync((await api.GetAsync($"/edit{root}/{sent}")).Expect(303).Header("Location")!)).Expect(200);
         Assert.Equal($"{root}/{name}", (string?)(await api.GetAsync($"history{root}/{sent}")).Json["changes"]![0]!["path"]);
         (await api.SendAsync("DELETE", $"znodes{root}/{sent}")).Expect(200);
         Assert.Null(await client.ExistsAsync($"{root}/{name}"));

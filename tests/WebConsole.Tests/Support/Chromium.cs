@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Microsoft.Playwright;
 
 namespace Coordination.WebConsole.Tests.Support;
@@ -24,10 +27,16 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
         return new Chromium(playwright, browser);
     }
 
-    public async Task<Tab> OpenAsync(Uri url)
+    public async Task<Tab> OpenAsync(Uri url, X509Certificate2? certificate = null)
     {
-        var context =
-            await browser.NewContextAsync(new() { BaseURL = url.ToString(), ViewportSize = new() { Width = 1200, Height = 700 } });
+        var context = await browser.NewContextAsync(new()
+        {
+            BaseURL = url.ToString(),
+            ViewportSize = new() { Width = 1200, Height = 700 },
+            // The browser does not know the authority of a test.
+            IgnoreHTTPSErrors = certificate is not null,
+            ClientCertificates = certificate is null ? null : [Convert(url, certificate)],
+        });
         context.SetDefaultTimeout((float)Wait.Timeout.TotalMilliseconds);
         return new Tab(await context.NewPageAsync());
     }
@@ -36,6 +45,17 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
     {
         await browser.DisposeAsync();
         playwright.Dispose();
+    }
+
+    private static ClientCertificate Convert(Uri url, X509Certificate2 certificate)
+    {
+        using var key = (AsymmetricAlgorithm?)certificate.GetECDsaPrivateKey() ?? certificate.GetRSAPrivateKey()!;
+        return new ClientCertificate
+        {
+            Origin = url.GetLeftPart(UriPartial.Authority),
+            Cert = Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()),
+            Key = Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()),
+        };
     }
 
     private static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

@@ -1,3 +1,5 @@
+using System.Security.Cryptography.X509Certificates;
+
 namespace Coordination.WebConsole.Tests.Support;
 
 /// <summary>The servers and the browser of all tests. Each starts when a test first needs it. The tests run one at a
@@ -12,7 +14,8 @@ public sealed class SharedServers : IAsyncLifetime
     public async Task<ConsoleUnderTest> GetAsync(ServerKind kind = ServerKind.Silo) =>
         _consoles.GetValueOrDefault(kind) ?? (_consoles[kind] = await ConsoleUnderTest.StartAsync(kind));
 
-    public async Task<Tab> OpenAsync(Uri url) => await (_chromium ??= await Chromium.StartAsync()).OpenAsync(url);
+    public async Task<Tab> OpenAsync(Uri url, X509Certificate2? certificate = null) =>
+        await (_chromium ??= await Chromium.StartAsync()).OpenAsync(url, certificate);
 
     /// <summary>Opens a window with its own cookies.</summary>
     public async Task<Tab> OpenAsync(ConsoleUnderTest console, string? user = null)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Hosting.Diagnosing;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Reports;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Inspection.Servers;
@@ -38,8 +39,7 @@ internal sealed class ClusterReports(IServiceProvider services)
             await Task.Delay(_lagCheckPause, cancellationToken);
             statuses = await ReadStatusesAsync(cancellationToken);
         }
-        List<ServerReport> servers =
-            [.. statuses.Select(status => status.Report with { Lag = ServerStatus.LagOf(status.Zxid, last) })];
+        List<ServerReport> servers = [.. statuses.Select(status => Describe(status, last))];
         List<Finding> problems =
         [
             .. statuses.SelectMany(static status => status.Problems),
@@ -50,11 +50,12 @@ internal sealed class ClusterReports(IServiceProvider services)
         foreach (var silo in Cluster.Present.Where(silo => statuses.All(status => status.Identity != silo.Identity)))
         {
             string address = silo.Entry.ClientAddress;
-            servers.Add(new ServerReport(address));
+            servers.Add(new ServerReport(address) { Id = silo.Number });
             problems.Add(new Finding(
                 $"{address} does not respond to this silo.", Peers.Remedy, Causes.NoResponse, Severities.Warning,
                 $"It is registered, but has sent no report within {PeerReportExtensions.Timeout.TotalSeconds} s.", address));
         }
+        servers.AddRange([.. FindAbsent().DistinctBy(static one => one.Id).Where(one => servers.All(other => other.Id != one.Id))]);
         return new ClusterReport(
             [.. servers.OrderBy(static server => server.Address, StringComparer.Ordinal)], Finding.Combine(problems), []);
     }
@@ -85,6 +86,21 @@ internal sealed class ClusterReports(IServiceProvider services)
         bool isComplete = others.Count + 1 >= Cluster.Present.Count;
         return new SessionList([.. sessions], isComplete ? [] : ["A silo does not respond, so some addresses are missing."]);
     }
+
+    private ServerReport Describe(SiloStatus status, long lastZxid) => status.Report with
+    {
+        Id = Cluster.Silos.FirstOrDefault(silo => silo.Identity == status.Identity)?.Number,
+        Lag = ServerStatus.LagOf(status.Zxid, lastZxid),
+    };
+
+    // The servers of an ensemble are needed even after an orderly stop. Other silos are missed only if they have vanished.
+    private IEnumerable<ServerReport> FindAbsent() =>
+    [
+        .. services.GetRequiredService<MembershipChecks>().Vanished
+            .Select(static silo => new ServerReport(silo.Address) { Id = silo.Number }),
+        .. services.GetRequiredService<ModeHealth>().FindAbsent()
+            .Select(static member => new ServerReport(member.ClientAddress) { Id = member.Id }),
+    ];
 
     private List<SessionInfo> ReadLoggedSessions()
     {

@@ -1,12 +1,14 @@
 using System.Text.Json;
 using Coordination.Client;
 using Coordination.Engine.Updates;
+using Coordination.Inspection.Restoring;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.History;
 using Coordination.Storage;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Servers;
+using Coordination.ZooKeeperFrontend.History;
 using HistoryPage = Coordination.WebConsole.Servers.HistoryPage;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
@@ -15,7 +17,6 @@ namespace Coordination.Hosting.Http.ConsoleHosting;
 internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<ConsoleRequest, Identity[]> identitiesOf)
     : IHistorySource
 {
-    private const int MaxAclPages = 8;
     private const int MaxLargePages = 3;
     private const int MaxSmallPageBytes = 256 << 10;
     // The data, and the same in UTF-16.
@@ -58,8 +59,17 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
 
     public Task<HistoryEntry?> FindAsync(ConsoleRequest request, string id) => SearchAsync(request, async () =>
         await history.ReadChangeAsync(request.Path, Parse(id), identitiesOf(request), request.Token) is { } change
-            ? Convert(change) with { Acl = await FindAclAsync(request, change.Cursor) }
+            ? Convert(change)
             : null);
+
+    public Task<EarlierTree> ReadAccessAsync(ConsoleRequest request, string path, long zxid) => SearchAsync(request, async () =>
+    {
+        var state = await history.ReadStateAsync(path, isRecursive: false, zxid, identitiesOf(request), request.Token);
+        var earlier = new EarlierTree();
+        foreach (var znode in state.Znodes)
+            PastZnodes.Add(earlier, znode with { DataStatus = PastValue.Known, Data = null });
+        return earlier;
+    });
 
     private async Task<Server.History.HistoryPage> ReadPageAsync(ConsoleRequest request, HistoryQuery query)
     {
@@ -93,20 +103,6 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
 
     private static long LengthOf(PastData data) => data.Bytes?.Length ?? 0;
 
-    // The ACL that the last creation or change of the ACL before a place in the log has set.
-    private async Task<Acl[]?> FindAclAsync(ConsoleRequest request, HistoryCursor? before)
-    {
-        for (int pages = 0; pages < MaxAclPages && before is not null; pages++)
-        {
-            var query = new HistoryQuery(request.Path, identitiesOf(request)) { Limit = HistoryQuery.MaxLimit, Before = before };
-            var page = await history.ReadAsync(query, request.Token);
-            if (page.Changes.FirstOrDefault(static change => change.Acl is not null) is { } found)
-                return found.Acl;
-            before = page.Next;
-        }
-        return null;
-    }
-
     private static async Task<T> SearchAsync<T>(ConsoleRequest request, Func<Task<T>> search)
     {
         // The client brings the replica up to date with the other silos.
@@ -138,6 +134,7 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
         Address = change.Origin?.Address,
         ClientName = change.Origin?.ClientName,
         Before = BytesOf(change.Before),
+        WasNull = change.Before.Bytes is null,
         After = BytesOf(change.After),
         MissingData = ReasonOf(change.Before) ?? ReasonOf(change.After),
         Acl = change.Acl,

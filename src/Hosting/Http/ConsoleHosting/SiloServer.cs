@@ -48,7 +48,7 @@ internal sealed class SiloServer : IConsoleServer
         ClientName = $"console@{ClientNames.Instance}",
         Transport = new InProcessTransport(
             _services.GetRequiredService<ZooKeeperConnectionHandler>(), visitor.Remote, [.. visitor.User?.Identities ?? []],
-            MaxRequestLength),
+            MaxRequestLength, visitor.IsOperator),
         LongestReply = Math.Max(64 << 20, 2 * MaxRequestLength),
     };
 

@@ -4,6 +4,8 @@ using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
+using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Migration;
 using Coordination.Protocol;
@@ -11,7 +13,6 @@ using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Backups;
 

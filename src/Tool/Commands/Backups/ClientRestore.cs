@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
+using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Storage.Backups;
-using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
 
@@ -36,7 +37,8 @@ internal sealed class ClientRestore(CommandScope scope, BackupReader backup)
                     $"the servers already have znodes, such as /{existing}; --resume continues an interrupted restore");
             }
         }
-        var update = new TreeUpdate(scope, client, "Some znodes were written. The same command with --resume completes the restore.");
+        var update = new TreeUpdate(
+            scope, client, new CopyLosses(), "Some znodes were written. The same command with --resume completes the restore.");
         await update.WriteAsync(ReadAsync(scope.CancellationToken), scope.CancellationToken);
         update.Report();
         Report();

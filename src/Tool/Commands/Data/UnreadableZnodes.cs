@@ -1,32 +1,36 @@
-using System.Globalization;
+using Coordination.Inspection.Copying;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
+using static System.FormattableString;
 
 namespace Coordination.Tool.Commands.Data;
 
 /// <summary>The znodes that a command leaves out because their ACLs do not allow reading them.</summary>
-internal sealed class UnreadableZnodes
+internal sealed class UnreadableZnodes : SkippedZnodes
 {
-    private string _first = "";
-
-    public long Count { get; private set; }
-
-    public void Add(string path)
+    /// <summary>Reports what the copy of a tree lacks, and returns the exit code.</summary>
+    public static int Report(CopiedTree tree)
     {
-        if (Count++ == 0)
-            _first = path;
+        if (tree.EphemeralsNote is { } note)
+            Messages.Hint(note);
+        if (tree.FirstMasked is null)
+            return Report(tree.Unreadable, ExitCode.Success);
+        Messages.Error(CopiedTree.DescribeMasked(tree.FirstMasked));
+        return Report(tree.Unreadable, ExitCode.AccessDenied);
     }
 
     /// <summary>Reports them, and returns the exit code of the command.</summary>
     /// <param name="exitCode">The exit code if all znodes could be read.</param>
-    public int Report(int exitCode = ExitCode.Success)
+    public int Report(int exitCode = ExitCode.Success) => Report(this, exitCode);
+
+    private static int Report(SkippedZnodes znodes, int exitCode)
     {
-        if (Count == 0)
+        if (znodes.Count == 0)
             return exitCode;
-        Messages.Error(Count == 1
-            ? $"the ACL of {_first} does not allow reading it; the result lacks it and everything below it"
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"the ACLs of {Count:N0} znodes, such as {_first}, do not allow reading them; the result lacks them and everything below them"));
+        Messages.Error(znodes.Count == 1
+            ? $"the ACL of {znodes.First} does not allow reading it; the result lacks it and everything below it"
+            : Invariant($"the ACLs of {znodes.Count:N0} znodes, such as {znodes.First}, do not allow reading them; ")
+                + "the result lacks them and everything below them");
         return ExitCode.AccessDenied;
     }
 }

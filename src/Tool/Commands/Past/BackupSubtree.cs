@@ -3,8 +3,9 @@ using System.Text;
 using Coordination.Client;
 using Coordination.Engine;
 using Coordination.Engine.Tree;
+using Coordination.Inspection.Copying;
 using Coordination.Storage.Backups;
-using Coordination.Tool.Trees;
+using Coordination.ZooKeeperFrontend.History;
 
 namespace Coordination.Tool.Commands.Past;
 
@@ -32,16 +33,9 @@ internal static class BackupSubtree
                     AclTable.Decode(znode.Acl.Span), znode.CreatedChildren > 0)
                 {
                     Counter = znode.CreatedChildren,
-                    Options = OptionsOf(znode.EphemeralOwner),
+                    Options = PastZnodes.OptionsOf(znode.EphemeralOwner),
                 };
             }
         }
     }
-
-    /// <summary>The mode of a znode that has an owner other than a session.</summary>
-    public static CreateOptions OptionsOf(long owner) =>
-        owner == EphemeralType.Container ? CreateOptions.Container
-        : EphemeralType.IsTimeToLive(owner)
-            ? CreateOptions.WithTimeToLive(TimeSpan.FromMilliseconds(EphemeralType.TimeToLiveOf(owner)))
-        : CreateOptions.Persistent;
 }

@@ -1,8 +1,8 @@
 using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Past;
 

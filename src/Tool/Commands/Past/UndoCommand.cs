@@ -1,10 +1,12 @@
 using System.CommandLine;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
+using Coordination.Inspection.Restoring;
 using Coordination.Inspection.Times;
 using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
+using static System.FormattableString;
 
 namespace Coordination.Tool.Commands.Past;
 
@@ -47,7 +49,7 @@ internal sealed class UndoCommand
         bool isDryRun = arguments.GetValue(_isDryRun), asks = !isDryRun && !arguments.GetValue(_isConfirmed);
         if (moment is null && backup is null)
             throw new ToolException(ExitCode.Usage, "undo needs --to, --before or --backup; 'history' shows the times and zxids");
-        if (ServerPaths.Contains(path) && !ServerPaths.AreHidden(scope))
+        if (ServerPaths.Contains(path) && !scope.HasRoot)
             throw new ToolException(ExitCode.Usage, $"{path} belongs to the server; 'quota' sets quotas");
         if (asks && (Console.IsInputRedirected || scope.IsJson || backup == "-"))
         {
@@ -55,23 +57,23 @@ internal sealed class UndoCommand
                 ExitCode.Usage, "undo asks for a confirmation, which needs a terminal and text output; use --yes or --dry-run");
         }
         var client = await scope.ConnectAsync(isReadOnly: isDryRun && backup is not null && moment is null);
-        var earlier = new EarlierTree(scope, client, path);
+        var earlier = new EarlierTreeReader(scope, client, path);
         if (moment is { } given)
             await earlier.ReadLogAsync(given, backup);
         else
             await earlier.ReadBackupAsync(backup!, findsAbsent: !arguments.GetValue(_keepsNew));
-        var plan = await UndoPlan.CreateAsync(client, earlier, arguments.GetValue(_keepsNew), scope.CancellationToken);
+        var plan = await UndoPlan.CreateAsync(client, earlier.Tree, arguments.GetValue(_keepsNew), scope.CancellationToken);
         Messages.Hint($"Changes that return {path} to its state {earlier.Description}:");
         if (isDryRun || !scope.IsJson)
             await ChangeList.WriteAsync(scope, plan.Changes.ToAsyncEnumerable(), []);
-        plan.ReportNotes();
+        ReportNotes(plan);
         if (earlier.Deletion is var (root, start))
         {
             Messages.Warning(
                 $"this moment is inside the deletion of {Printable.Line(root)}, so the znodes that it had deleted by then are not "
                 + $"restored. To restore all of them, use --before {ZnodeText.Hex(start)}");
         }
-        int exitCode = earlier.Gaps.Report();
+        int exitCode = Report(earlier.Tree.Gaps);
         if (isDryRun)
             return exitCode;
         if (exitCode != ExitCode.Success && !arguments.GetValue(_isPartial))
@@ -83,6 +85,35 @@ internal sealed class UndoCommand
             await Confirmation.AskAsync($"Apply these changes ({plan.Summary})?", scope.CancellationToken);
         await new UndoWriter(scope, client, plan).WriteAsync(earlier.Repetition);
         return exitCode;
+    }
+
+    private static void ReportNotes(UndoPlan plan)
+    {
+        if (plan.Changes.Count == 0)
+            Messages.Hint("None.");
+        if (plan.Kept is [var first, ..])
+        {
+            Messages.Hint(Invariant(
+                $"New znodes stay if they have ephemeral or hidden children: {plan.Kept.Count:N0}, such as {first}."));
+        }
+        var work = new RepeatableWork();
+        foreach (var change in plan.Changes.Where(static change => change.ChangesData))
+            work.Add(change.Path, change.After!.Data.Span, isCreated: change.Kind == ChangeKind.Create);
+        work.Report(keepsZnodes: false);
+    }
+
+    /// <summary>Prints the gaps, and returns the exit code.</summary>
+    private static int Report(UndoGaps gaps)
+    {
+        foreach (var gap in gaps.All)
+        {
+            Messages.Error($"{(gap.Count == 0 ? "some" : "these")} znodes cannot be restored, because {gap.Reason}");
+            foreach (string path in gap.Paths)
+                Messages.Hint($"  {Printable.Line(path)}");
+            if (gap.Count > gap.Paths.Count)
+                Messages.Hint(Invariant($"  and {gap.Count - gap.Paths.Count:N0} more"));
+        }
+        return gaps.All is [var first, ..] ? ExitCode.Of(first.Kind) : ExitCode.Success;
     }
 
     private Moment? ReadMoment(ParseResult arguments)

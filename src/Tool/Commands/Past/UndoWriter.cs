@@ -1,4 +1,6 @@
 using Coordination.Client;
+using Coordination.Inspection.Copying;
+using Coordination.Inspection.Restoring;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
@@ -9,8 +11,10 @@ namespace Coordination.Tool.Commands.Past;
 /// <summary>Applies a plan, unless another client has changed one of its znodes since the user has seen it.</summary>
 internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client, UndoPlan plan)
 {
-    private readonly TreeWriter _writer = new(client, newRoot: null, scope.MaxRequestLength) { IsConditional = true };
+    private readonly CopyLosses _losses = new();
     private readonly CancellationToken _cancellationToken = scope.CancellationToken;
+
+    private TreeWriter Writer => field ??= new(client, newRoot: null, scope.MaxRequestLength, _losses) { IsConditional = true };
 
     /// <param name="repetition">The command that completes an interrupted undo.</param>
     /// <exception cref="ToolException">Another client has changed a znode.</exception>
@@ -27,14 +31,14 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         catch (Exception e)
         {
             Messages.Hint($"Some changes may have been applied. {repetition} shows the remaining ones and completes the undo.");
-            if (_writer.HasTemporaryAcls)
+            if (Writer.HasTemporaryAcls)
                 Messages.Hint("Until it is complete, the ACLs of some znodes have an additional entry for this client.");
             var cause = (e as TransactionFailedException)?.Reason ?? e;
             if (cause is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
                 throw new ToolException(ExitCode.ConditionFailed, ChangedMeanwhile(((CoordinationException)e).Path));
             throw;
         }
-        TreeUpdate.Report(scope, new UpdateJson(
+        TreeUpdate.Report(scope, _losses, new UpdateJson(
             plan.Count(ChangeKind.Create), plan.Count(ChangeKind.Update), plan.Count(ChangeKind.Delete), plan.Unchanged));
     }
 
@@ -73,21 +77,18 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         {
             if (change.Kind == ChangeKind.Create)
                 counters.Add(change.After!);
-            await _writer.WriteAsync(change, _cancellationToken);
+            await Writer.WriteAsync(change, _cancellationToken);
             progress.Add();
         }
-        await _writer.WaitAsync();
+        await Writer.WaitAsync();
         // Before the final ACLs, which may forbid the deletions and the counters.
         var deletions = jobs.RestOf(plan.Changes).Where(static change => change.Kind == ChangeKind.Delete).Reverse();
         await foreach (var _ in ReadAhead.SelectAsync(deletions, DeleteAsync))
             progress.Add();
         foreach (var transaction in jobs.Transactions)
             await transaction.CommitAsync(_cancellationToken);
-        string? warning = await counters.AdvanceAsync(static () => { }, _cancellationToken);
-        await _writer.CompleteAsync(_cancellationToken);
-        progress.Dispose();
-        if (warning is not null)
-            Messages.Warning(warning);
+        await counters.AdvanceAsync(static () => { }, _losses, _cancellationToken);
+        await Writer.CompleteAsync(_cancellationToken);
     }
 
     private async Task<bool> DeleteAsync(TreeChange change)

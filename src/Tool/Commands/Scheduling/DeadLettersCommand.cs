@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
-using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Inspection;
+using Coordination.Inspection.Scheduling;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Scheduling;
@@ -13,8 +13,7 @@ namespace Coordination.Tool.Commands.Scheduling;
 internal sealed class DeadLettersCommand
 {
     private const int MaxShownBytes = 60;
-    private const int NamesPerStep = 64;
-    private const string All = "all";
+    private const string All = DeadLetterCommand.All;
 
     private readonly Argument<string> _path = PathArgument.Create("the path of the queue's elements", "The root is not a queue.");
     private readonly Option<string[]> _putBack = new("--put-back")
@@ -69,7 +68,8 @@ internal sealed class DeadLettersCommand
             throw new ToolException(ExitCode.Usage, "--limit must be at least 1");
         if (after is not null && !DeadLetters.IsName(after))
             throw new ToolException(ExitCode.Usage, $"--after needs the name of a dead letter, not '{after}'");
-        var letters = await FindAsync(await scope.ConnectAsync(isReadOnly: lists), arguments.GetValue(_path)!, token);
+        var client = await scope.ConnectAsync(isReadOnly: lists);
+        var letters = await DeadLetterCommand.FindAsync(client, arguments.GetValue(_path)!, token);
         var page = letters.ReadAfterAsync(after ?? "", limit ?? int.MaxValue, token);
         if (!lists)
             await RemoveAsync(scope, letters, [.. putBack, .. delete], deletes: delete.Length > 0);
@@ -77,30 +77,6 @@ internal sealed class DeadLettersCommand
             JsonOutput.WriteList(await page.Select(ToJson).ToListAsync(token));
         else
             await WriteTableAsync(page);
-    }
-
-    private static async Task<DeadLetters> FindAsync(ICoordinationClient client, string path, CancellationToken token)
-    {
-        var letters = new DeadLetters(client, path);
-        // A typing error must not look like a queue without dead letters.
-        if (await client.ExistsAsync(letters.Path, token) is null)
-        {
-            var stat = await client.ExistsAsync(path, token);
-            if (stat is null)
-            {
-                string hosted = $"/queues{path}/queue";
-                bool isName = (await client.ExistsAsync(hosted, token)
-                    ?? await client.ExistsAsync(hosted + DeadLetters.Suffix, token)) is not null;
-                throw new ToolException(ExitCode.NotFound, $"{path} does not exist{(isName ? $"; try {hosted}" : "")}");
-            }
-            string? other = path.EndsWith(DeadLetters.Suffix, StringComparison.Ordinal) ? path[..^DeadLetters.Suffix.Length]
-                : stat.Value.NumChildren > 0 && (await client.ExistsAsync($"{path}/queue", token)
-                    ?? await client.ExistsAsync($"{path}/queue{DeadLetters.Suffix}", token)) is not null ? $"{path}/queue"
-                : null;
-            if (other is not null)
-                throw new ToolException(ExitCode.NotFound, $"{path} is not the path of a queue's elements; try {other}");
-        }
-        return letters;
     }
 
     private static async Task WriteTableAsync(IAsyncEnumerable<DeadLetter> letters)
@@ -119,20 +95,18 @@ internal sealed class DeadLettersCommand
 
     private async Task RemoveAsync(CommandScope scope, DeadLetters letters, string[] names, bool deletes)
     {
-        // The names are read first, because an element that fails again gets a new one.
         var token = scope.CancellationToken;
-        bool isAll = names.Contains(All);
-        IReadOnlyList<string> chosen = isAll ? await letters.ListAsync(token) : names;
-        if (deletes && isAll && !scope.Arguments.GetValue(_yes))
+        var command = await DeadLetterCommand.PlanAsync(letters, names, deletes, token);
+        if (deletes && command.IsForAll && !scope.Arguments.GetValue(_yes))
         {
             if (Console.IsInputRedirected)
                 throw new ToolException(ExitCode.Usage, $"without a terminal, --delete {All} needs --yes");
-            await Confirmation.AskAsync($"Delete {chosen.Count} dead letters of {letters.QueuePath}?", token);
+            await Confirmation.AskAsync($"Delete {command.Names.Count} dead letters of {letters.QueuePath}?", token);
         }
         var moved = new List<string>();
-        foreach (string[] step in chosen.Chunk(NamesPerStep))
+        await foreach (string name in command.RunAsync(around: null, token))
         {
-            moved.AddRange(await (deletes ? letters.DeleteManyAsync(step, token) : letters.PutBackManyAsync(step, token)));
+            moved.Add(name);
             scope.InterruptionMessage = $"interrupted after {moved.Count} dead letters";
         }
         if (scope.IsJson && deletes)
@@ -148,7 +122,7 @@ internal sealed class DeadLettersCommand
             using var output = StandardOutput.OpenText();
             moved.ForEach(output.WriteLine);
         }
-        if (!isAll && names.Except(moved).FirstOrDefault() is { } missing)
-            throw new ToolException(ExitCode.NotFound, $"{letters.Path} has no dead letter '{missing}'");
+        if (command.FindMissing(moved) is { } missing)
+            throw missing;
     }
 }

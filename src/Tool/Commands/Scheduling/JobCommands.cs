@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Inspection;
 using Coordination.Inspection.Scheduling;
@@ -11,9 +10,6 @@ namespace Coordination.Tool.Commands.Scheduling;
 /// <summary><c>job</c>: operates a recurring job, and lists its results.</summary>
 internal static class JobCommands
 {
-    private const int MaxQuietFill = 100;
-    private const int MaxCountedTicks = 100_000;
-
     private static readonly Option<bool> s_withDependents =
         new("--dependents") { Description = "also run the ticks of other jobs again that depend on this one" };
 
@@ -78,34 +74,30 @@ internal static class JobCommands
             Action = withDependents ? "rerun-dependents" : request.Action,
             LocalZone = TimeZoneInfo.Local,
             SearchRoot = root ?? "/",
-            BeforeFill = (status, from, to) => ConfirmFillAsync(scope, status, from, to),
-            AfterMark = scope.IsJson ? null : WriteMarked,
+            ConfirmFill = fill => ConfirmFillAsync(scope, fill),
         };
         request.Check();
-        var job = new DistributedJobController(await scope.ConnectAsync(), path) { ReadSchedule = ReadSchedule };
-        var runs = (await ExplainAsync(request.SendAsync(job, scope.CancellationToken))).Select(static run => new DependentJson(
+        var result = await ExplainAsync(request.SendAsync(await scope.ConnectAsync(), path, scope.CancellationToken));
+        if (result.Unchanged is { } unchanged)
+            Messages.Hint($"Nothing has changed: {unchanged}.");
+        var runs = result.Runs.Select(static run => new DependentJson(
             run.Path, new RequestedJson(SchedulingCommands.Time(run.First), SchedulingCommands.Time(run.Last)))).ToList();
         if (scope.IsJson)
         {
             JsonOutput.Write(new JobCommandJson(path, request.Action, runs.FirstOrDefault()?.Requested, runs.Skip(1)));
             return;
         }
+        if (result.Marked is { } marked)
+            WriteMarked(marked);
         using var output = StandardOutput.OpenText();
         foreach (var (name, range) in runs)
             output.WriteLine(SchedulingCommands.Describe(range) + (withDependents ? $" of {Printable.Line(name)}" : ""));
-        if (request.Action == "run" && await ExplainAsync(FindFailedTickAsync(job, scope.CancellationToken)) is { } failed)
+        if (result.FailedTick is { } failed)
         {
             Messages.Warning(
                 "this run does not replace the failed tick; if other jobs wait for that, use: "
                 + $"coordination job rerun {Printable.Line(path)} {SchedulingCommands.Time(failed)} --dependents");
         }
-    }
-
-    private static async Task<DateTimeOffset?> FindFailedTickAsync(DistributedJobController job, CancellationToken token)
-    {
-        var tick = (await job.GetResultsAsync(token)).LastOrDefault(static result => result.Run == 0)?.Tick;
-        var periods = (await job.GetStatusAsync(token)).Periods;
-        return periods.Any(period => period.State == TickState.Failed && period.From <= tick && tick < period.Until) ? tick : null;
     }
 
     private static void WriteMarked(JobPeriod period)
@@ -116,19 +108,9 @@ internal static class JobCommands
         output.WriteLine($"marked {SchedulingCommands.Time(period.From)} {end}");
     }
 
-    private static JobSchedule? ReadSchedule(string description) => CronSchedule.Parse("@every 1s").Read(description);
-
-    private static async Task ConfirmFillAsync(CommandScope scope, DistributedJobStatus job, DateTimeOffset from, DateTimeOffset to)
+    private static async Task ConfirmFillAsync(CommandScope scope, LargeFill fill)
     {
-        if (from < DateTimeOffset.UnixEpoch || ReadSchedule(job.Schedule) is not { } schedule)
-            return;
-        int count = 0;
-        var tick = schedule.Next(from - JobSchedule.Precision);
-        for (; tick <= to && tick < (job.Next ?? DateTimeOffset.UtcNow) && count < MaxCountedTicks; count++)
-            tick = schedule.Next(tick.Value);
-        if (count <= MaxQuietFill)
-            return;
-        Messages.Warning($"the range has {(count == MaxCountedTicks ? "at least " : "")}{count} ticks");
+        Messages.Warning($"the range has {(fill.IsMinimum ? "at least " : "")}{fill.Ticks} ticks");
         bool isScript = scope.IsJson || Console.IsInputRedirected || Console.IsOutputRedirected || Console.IsErrorRedirected;
         if (!isScript && !scope.Arguments.GetValue(s_isConfirmed))
             await Confirmation.AskAsync("Run all of them?", scope.CancellationToken);

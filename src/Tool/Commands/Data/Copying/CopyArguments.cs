@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands.Data.Copying;
@@ -26,29 +27,53 @@ internal sealed class CopyArguments
         command.Options.Add(_servers);
     }
 
-    /// <summary>Connects to the servers.</summary>
-    /// <exception cref="ToolException">One of the two trees contains the other.</exception>
-    public async Task<Copy> ConnectAsync(CommandScope scope)
+    /// <summary>Connects to the servers. The caller disposes of the client of the target.</summary>
+    /// <exception cref="OperationException">One of the two trees contains the other.</exception>
+    public async Task<SubtreeCopy> ConnectAsync(CommandScope scope)
     {
         string source = scope.Arguments.GetValue(_source)!;
         string destination = scope.Arguments.GetValue(_destination)!;
         var servers = scope.Arguments.GetValue(_servers);
-        string root = ConnectionOptions.Root(scope.Arguments);
-        if (ServerPaths.Contains(root + source) || ServerPaths.Contains(destination))
-            throw new ToolException(ExitCode.Usage, "/zookeeper belongs to the server");
-        string from = (root + source).TrimEnd('/');
-        string to = ((servers?.Root ?? root) + destination).TrimEnd('/');
-        if ((Contains(from, to) || Contains(to, from))
-            && (servers is null || await IsSameEnsembleAsync(scope, servers.Hosts, from)))
-        {
-            throw new ToolException(ExitCode.Usage, $"{source} and {destination} contain each other");
-        }
+        var (from, to) = ReadServerPaths(scope);
+        SubtreeCopy.CheckPaths(from, destination);
+        if (SubtreeCopy.Overlap(from, to) && (servers is null || await IsSameEnsembleAsync(scope, servers.Hosts, from)))
+            throw SubtreeCopy.OverlapFailure(source, destination);
         var client = await scope.ConnectAsync();
         // A server that lags behind would return old data.
         await client.SyncAsync(source, scope.CancellationToken);
         // Reads wait for earlier writes of their session, so they have one of their own.
         var other = await ConnectAsync(scope, servers is null ? null : servers.Hosts + servers.Root);
-        return new Copy(client, source, other, destination) { WithServerPaths = root.Length > 0 };
+        return new SubtreeCopy(client, source, other, destination);
+    }
+
+    /// <summary>As <see cref="ConnectAsync(CommandScope)"/>, but with the roots of the connection strings in the paths.</summary>
+    public async Task<SubtreeCopy> ConnectWithoutRootsAsync(CommandScope scope)
+    {
+        var (from, to) = ReadServerPaths(scope);
+        var source = await scope.ConnectAsync(withRoot: false);
+        var target = scope.Arguments.GetValue(_servers) is { } servers
+            ? await ConnectAsync(scope, servers.Hosts)
+            : await scope.ConnectAsync(withRoot: false);
+        return new SubtreeCopy(source, from, target, to);
+    }
+
+    /// <summary>Fails early if the copy exists. <see cref="Trees.TreeUpdate"/> fails if another client creates it later.</summary>
+    /// <exception cref="ToolException">The copy exists.</exception>
+    public static async Task CheckTargetIsFreeAsync(SubtreeCopy copy, CancellationToken cancellationToken)
+    {
+        if (await copy.HasTargetAsync(cancellationToken))
+        {
+            throw new ToolException(
+                ExitCode.ConditionFailed, $"{copy.TargetPath} exists already; --resume continues an interrupted command");
+        }
+    }
+
+    private (string From, string To) ReadServerPaths(CommandScope scope)
+    {
+        string root = ConnectionOptions.Root(scope.Arguments);
+        return (
+            ChrootPath.ToServer(root, scope.Arguments.GetValue(_source)!),
+            ChrootPath.ToServer(scope.Arguments.GetValue(_servers)?.Root ?? root, scope.Arguments.GetValue(_destination)!));
     }
 
     // Two ensembles do not create the same znode with the same zxid at the same time.
@@ -57,7 +82,7 @@ internal sealed class CopyArguments
         var source = await scope.ConnectAsync(withRoot: false);
         await using var target = await ConnectAsync(scope, hosts);
         // No ensemble has created the root itself.
-        if (path.Length == 0)
+        if (path == "/")
         {
             var children = await source.GetChildrenAsync("/", scope.CancellationToken);
             path = "/" + children.Names.FirstOrDefault(static name => !ServerPaths.Contains("/" + name));
@@ -76,8 +101,6 @@ internal sealed class CopyArguments
         return CoordinationClient.ConnectAsync(options, scope.CancellationToken);
     }
 
-    private static bool Contains(string tree, string path) => $"{path}/".StartsWith($"{tree}/", StringComparison.Ordinal);
-
     private sealed record TargetServers(string Hosts, string Root)
     {
         public static TargetServers Parse(ArgumentResult result)
@@ -93,38 +116,5 @@ internal sealed class CopyArguments
                 result.AddError($"The root '{root}' in --to is not a path: {problem}.");
             return new TargetServers(string.Join(',', hosts), root);
         }
-    }
-}
-
-/// <summary>A subtree and its copy, maybe on other servers.</summary>
-internal sealed record Copy(ICoordinationClient Source, string SourcePath, ICoordinationClient Target, string TargetPath)
-    : IAsyncDisposable
-{
-    public bool WithServerPaths { get; init; }
-
-    /// <summary>What the copy consists of.</summary>
-    /// <param name="tree">Reads the source.</param>
-    /// <param name="cancellationToken">Ends the enumeration.</param>
-    public IAsyncEnumerable<Trees.ZnodeContent> ReadAsync(CopiedTree tree, CancellationToken cancellationToken) =>
-        tree.ReadAsync(SourcePath, cancellationToken).Select(znode => znode with { Path = ToTarget(znode.Path) });
-
-    /// <summary>Fails early if the copy exists. <see cref="Trees.TreeUpdate"/> fails if another client creates it later.</summary>
-    /// <exception cref="ToolException">The copy exists.</exception>
-    public async Task CheckTargetIsFreeAsync(CancellationToken cancellationToken)
-    {
-        if (await Target.ExistsAsync(TargetPath, cancellationToken) is not null)
-        {
-            throw new ToolException(
-                ExitCode.ConditionFailed, $"{TargetPath} exists already; --resume continues an interrupted command");
-        }
-    }
-
-    // The other client belongs to the scope of the command.
-    public ValueTask DisposeAsync() => Target.DisposeAsync();
-
-    private string ToTarget(string path)
-    {
-        string relative = SourcePath == "/" ? path : path[SourcePath.Length..];
-        return relative is "" or "/" ? TargetPath : TargetPath == "/" ? relative : TargetPath + relative;
     }
 }

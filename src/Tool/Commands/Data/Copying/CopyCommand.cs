@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
 
@@ -15,17 +17,18 @@ internal static class CopyCommand
         arguments.AddTo(command);
         CommandScope.SetAction(command, async scope =>
         {
-            await using var copy = await arguments.ConnectAsync(scope);
+            var copy = await arguments.ConnectAsync(scope);
+            await using var target = copy.Target;
             bool isNew = !scope.Arguments.GetValue(isResumed);
             if (isNew)
-                await copy.CheckTargetIsFreeAsync(scope.CancellationToken);
-            var tree = new CopiedTree(copy.Source) { WithServerPaths = copy.WithServerPaths, NeedsHashes = true };
+                await CopyArguments.CheckTargetIsFreeAsync(copy, scope.CancellationToken);
+            var tree = copy.CreateReader();
             var update = new TreeUpdate(
-                scope, copy.Target, $"{copy.TargetPath} is incomplete. The same command with --resume completes it.",
+                scope, target, copy.Losses, $"{copy.TargetPath} is incomplete. The same command with --resume completes it.",
                 isNew ? copy.TargetPath : null);
             await update.WriteAsync(copy.ReadAsync(tree, scope.CancellationToken), scope.CancellationToken);
             update.Report();
-            return tree.Report();
+            return UnreadableZnodes.Report(tree);
         });
         return command;
     }
@@ -54,7 +57,8 @@ internal static class MirrorCommand
     {
         if (!isDryRun && !isConfirmed && Console.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "mirror asks for a confirmation, which needs a terminal; use --yes");
-        await using var copy = await arguments.ConnectAsync(scope);
+        var copy = await arguments.ConnectAsync(scope);
+        await using var target = copy.Target;
         var copied = new PathSet();
         var surplus = new SurplusZnodes(copy.Target);
         if (await TryListAsync(copy, copied, scope.CancellationToken))
@@ -64,15 +68,15 @@ internal static class MirrorCommand
             if (!isDryRun && !isConfirmed)
                 await surplus.ConfirmAsync(copy.SourcePath, scope.CancellationToken);
         }
-        var tree = new CopiedTree(copy.Source) { WithServerPaths = copy.WithServerPaths, NeedsHashes = true };
+        var tree = copy.CreateReader();
         if (isDryRun)
         {
             var changes = new TreeComparison(copy.Target, newRoot: null)
                 .CompareAsync(copy.ReadAsync(tree, scope.CancellationToken), scope.CancellationToken);
             await ChangeList.WriteAsync(scope, changes, surplus.Paths);
-            return tree.Report();
+            return UnreadableZnodes.Report(tree);
         }
-        var update = new TreeUpdate(scope, copy.Target, $"{copy.TargetPath} is incomplete. The same command completes it.");
+        var update = new TreeUpdate(scope, target, copy.Losses, $"{copy.TargetPath} is incomplete. The same command completes it.");
         var znodes = copy.ReadAsync(tree, scope.CancellationToken).Select(znode =>
         {
             copied.Add(znode.Path);
@@ -82,14 +86,14 @@ internal static class MirrorCommand
         surplus.Exclude(copied);
         await update.DeleteAsync(surplus, scope.CancellationToken);
         update.Report();
-        return tree.Report();
+        return UnreadableZnodes.Report(tree);
     }
 
     /// <summary>Lists what the copy will contain. False if a part of the source cannot be read: the copy may have it.</summary>
-    private static async Task<bool> TryListAsync(Copy copy, PathSet paths, CancellationToken cancellationToken)
+    private static async Task<bool> TryListAsync(SubtreeCopy copy, PathSet paths, CancellationToken cancellationToken)
     {
         using var progress = new Progress("znodes listed");
-        var tree = new CopiedTree(copy.Source) { WithServerPaths = copy.WithServerPaths, WithContent = false };
+        var tree = new CopiedTree(copy.Source) { WithContent = false };
         await foreach (var znode in copy.ReadAsync(tree, cancellationToken))
         {
             paths.Add(znode.Path);

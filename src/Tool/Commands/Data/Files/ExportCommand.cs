@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Data.Files;
@@ -18,12 +20,11 @@ internal static class ExportCommand
 
     private static async Task<int> RunAsync(CommandScope scope, string path, string file)
     {
-        bool hidesServerPaths = ServerPaths.AreHidden(scope);
-        if (!hidesServerPaths && ServerPaths.Contains(path))
+        if (!scope.HasRoot && ServerPaths.Contains(path))
             throw new ToolException(ExitCode.Usage, $"{path} belongs to the server and cannot be exported");
         bool isStandardOutput = file == OutputFile.StandardOutput;
         var client = await scope.ConnectAsync(isReadOnly: true);
-        var tree = new CopiedTree(client) { WithServerPaths = hidesServerPaths };
+        var tree = new CopiedTree(client);
         bool isKept;
         using (var progress = new Progress("znodes exported"))
         using (var output = new OutputFile(file))
@@ -45,7 +46,7 @@ internal static class ExportCommand
         if (isKept)
             Messages.Hint($"{file} is unchanged, because the export is incomplete. A new file would get what can be read.");
         else if (scope.IsJson && !isStandardOutput)
-            JsonOutput.Write(new ExportJson(path, file, tree.Count, tree.Ephemerals));
-        return tree.Report();
+            JsonOutput.Write(new ExportJson(path, file, tree.Count, tree.Ephemerals.Count));
+        return UnreadableZnodes.Report(tree);
     }
 }

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Files;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Files;
@@ -46,7 +47,8 @@ internal sealed class ImportCommand
         }
         if (asks)
             await surplus.ConfirmAsync(name, scope.CancellationToken);
-        var update = new TreeUpdate(scope, client, "Some znodes were written. The same command completes the import.");
+        var update = new TreeUpdate(
+            scope, client, new CopyLosses(), "Some znodes were written. The same command completes the import.");
         await update.WriteAsync(znodes, scope.CancellationToken);
         await update.DeleteAsync(surplus, scope.CancellationToken);
         update.Report();

@@ -1,8 +1,8 @@
 using Coordination.Client;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Connecting;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Files;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
@@ -43,7 +44,7 @@ internal sealed class ZnodeFile : IDisposable
         var opened = new ZnodeFile(name, await OpenStreamAsync(name, scope.CancellationToken), maxRequestLength);
         try
         {
-            opened.Validate(ServerPaths.AreHidden(scope), scope.CancellationToken);
+            opened.Validate(scope.HasRoot, scope.CancellationToken);
             return opened;
         }
         catch

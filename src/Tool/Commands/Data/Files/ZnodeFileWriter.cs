@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Coordination.Tool.Trees;
+using Coordination.Inspection.Copying;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

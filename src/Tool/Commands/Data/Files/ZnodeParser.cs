@@ -1,8 +1,8 @@
 using System.Text;
 using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Protocol;
 using Coordination.Tool.Connecting;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Files;
 

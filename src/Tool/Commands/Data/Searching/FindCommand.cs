@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.IO.Enumeration;
 using Coordination.Inspection;
+using Coordination.Inspection.Searching;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 
@@ -44,7 +44,7 @@ internal sealed class FindCommand
     private async Task<int> RunAsync(CommandScope scope)
     {
         var arguments = scope.Arguments;
-        var search = new Search
+        var filter = new ZnodeFilter
         {
             Name = arguments.GetValue(_name),
             IgnoresCase = arguments.GetValue(_ignoresCase),
@@ -56,30 +56,12 @@ internal sealed class FindCommand
         };
         var client = await scope.ConnectAsync(isReadOnly: true);
         var tree = new TreeReader(client).ReadAsync(arguments.GetValue(_path)!, scope.CancellationToken);
-        return await search.RunAsync(scope, tree, exitCodeIfNone: ExitCode.Success);
+        return await new Search(filter).RunAsync(scope, tree, exitCodeIfNone: ExitCode.Success);
     }
 
-    private sealed class Search : TreeSearch<TreeZnode>
+    private sealed class Search(ZnodeFilter filter) : TreeSearch<TreeZnode>
     {
-        public string? Name { get; init; }
-
-        public bool IgnoresCase { get; init; }
-
-        public bool IsEphemeral { get; init; }
-
-        public int MinSize { get; init; }
-
-        public double ModifiedSince { get; init; }
-
-        protected override TreeZnode? Find(TreeZnode znode)
-        {
-            var stat = znode.Stat!.Value;
-            // The name of the first znode is its path.
-            var name = znode.Name.AsSpan(znode.Name.LastIndexOf('/') + 1);
-            return (Name is null || FileSystemName.MatchesSimpleExpression(Name, name, IgnoresCase))
-                && (!IsEphemeral || stat.EphemeralOwner != 0)
-                && stat.DataLength >= MinSize && stat.Mtime >= ModifiedSince ? znode : null;
-        }
+        protected override TreeZnode? Find(TreeZnode znode) => filter.Matches(znode) ? znode : null;
 
         protected override void Print(TextWriter output, TreeZnode match) => output.WriteLine(Printable.Line(match.Path));
 

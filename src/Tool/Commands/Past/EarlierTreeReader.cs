@@ -1,31 +1,26 @@
 using Coordination.Client;
-using Coordination.Engine.Tree;
+using Coordination.Inspection;
+using Coordination.Inspection.Copying;
+using Coordination.Inspection.Restoring;
 using Coordination.Inspection.Times;
 using Coordination.Server.History;
 using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Commands.Data;
-using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
+using Coordination.ZooKeeperFrontend.History;
 
 namespace Coordination.Tool.Commands.Past;
 
-/// <summary>The state to which <c>undo</c> returns a subtree.</summary>
-internal sealed class EarlierTree(CommandScope scope, CoordinationClient client, string path)
+/// <summary>Reads the state to which <c>undo</c> returns a subtree.</summary>
+internal sealed class EarlierTreeReader(CommandScope scope, CoordinationClient client, string path)
 {
     private const string UseBackup = ". 'undo --backup FILE' without a time restores the state of a backup";
 
     private readonly string _root = ConnectionOptions.Root(scope.Arguments);
 
-    /// <summary>The persistent znodes of that time, parents first. The log supplies only those that were changed since.</summary>
-    public List<ZnodeContent> Znodes { get; } = [];
-
-    /// <summary>The paths that had no persistent znode, parents first.</summary>
-    public List<string> Absent { get; } = [];
-
-    public UndoGaps Gaps { get; } = new();
+    public EarlierTree Tree { get; } = new();
 
     /// <summary>A deletion that had removed only a part of its subtree at that time; null if there is none.</summary>
     public SplitDeletion? Deletion { get; private set; }
@@ -50,21 +45,17 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         Deletion = state.Deletion;
         var znodes = state.Znodes.Where(znode => !BelongsToServer(znode.Path)).ToList();
         var saved = file is null ? [] : await ReadOlderValuesAsync(file, znodes, zxid, reader);
+        string advice = $": {reader.ReachText}. --backup FILE supplies older values";
         foreach (var znode in znodes)
-        {
-            if (!znode.Existed || EphemeralType.SessionOf(znode.Owner) != 0)
-                Absent.Add(znode.Path);
-            else
-                Add(znode, saved.GetValueOrDefault(znode.Path), reader.ReachText);
-        }
+            PastZnodes.Add(Tree, znode, saved.GetValueOrDefault(znode.Path), advice);
         if (state.Gaps.HasFlag(PastGaps.UnknownAcl))
         {
-            Gaps.Add(
+            Tree.Gaps.Add(
                 $"the log does not reach back to their ACLs, so only the superuser may list them{UseBackup}",
-                ExitCode.ConditionFailed);
+                FailureKind.Conflict);
         }
         if (state.Gaps.HasFlag(PastGaps.Forbidden))
-            Gaps.Add("ACLs hide them from you; use --digest or --sasl", ExitCode.AccessDenied);
+            Tree.Gaps.Add("ACLs hide them from you; use --digest or --sasl", FailureKind.AccessDenied);
     }
 
     /// <param name="file">The backup.</param>
@@ -80,24 +71,24 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         {
             paths.Add(znode.Path);
             if (!BelongsToServer(znode.Path))
-                Add(znode);
+                Tree.Add(znode);
         }
         if (!paths.Contains(path))
             throw new ToolException(ExitCode.NotFound, $"the backup has no persistent znode {path}");
         // What an incomplete backup lacks may have existed, and must not be deleted.
         if (input.Backup.Omission is { } omission)
         {
-            Gaps.Add($"the backup lacks {omission}", ExitCode.AccessDenied);
+            Tree.Gaps.Add($"the backup lacks {omission}", FailureKind.AccessDenied);
         }
         else if (findsAbsent)
         {
             var surplus = new SurplusZnodes(client);
             await surplus.FindAsync(path, other => paths.Contains(other) || BelongsToServer(other), scope.CancellationToken);
-            Absent.AddRange(surplus.Paths);
+            Tree.Absent.AddRange(surplus.Paths);
         }
     }
 
-    private bool BelongsToServer(string znode) => _root.Length == 0 && ServerPaths.Contains(znode);
+    private bool BelongsToServer(string znode) => ServerPaths.Contains(client, znode);
 
     // A value that no entry of the log has written is that of any backup from the log's beginning up to the zxid.
     private async Task<Dictionary<string, ZnodeContent>> ReadOlderValuesAsync(
@@ -121,44 +112,4 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         }
         return saved;
     }
-
-    private void Add(PastZnode znode, ZnodeContent? saved, string reach)
-    {
-        bool lacksData = znode.DataStatus == PastValue.OutsideLog, lacksAcl = znode.AclStatus == PastValue.OutsideLog;
-        if ((lacksData || lacksAcl) && saved is null)
-        {
-            Gaps.Add(
-                $"the log does not reach back to the write of their data or ACL: {reach}. --backup FILE supplies older values",
-                ExitCode.ConditionFailed, znode.Path);
-        }
-        else if (znode.DataStatus == PastValue.Withheld)
-        {
-            Gaps.Add(
-                "their ACLs are older than the log, so only the superuser may read their data", ExitCode.AccessDenied, znode.Path);
-        }
-        else if (znode.AclStatus == PastValue.Withheld)
-        {
-            AddMasked(znode.Path);
-        }
-        else
-        {
-            Add(new ZnodeContent(znode.Path, lacksData ? saved!.Data : znode.Data, lacksAcl ? saved!.Acl : znode.Acl ?? [])
-            {
-                KeepsData = znode.DataStatus == PastValue.Unchanged,
-                KeepsAcl = znode.AclStatus == PastValue.Unchanged,
-                Options = saved?.Options ?? BackupSubtree.OptionsOf(znode.Owner),
-            });
-        }
-    }
-
-    private void Add(ZnodeContent znode)
-    {
-        if (znode.Acl.Any(static entry => ZnodeParser.IsMasked(entry.Identity)))
-            AddMasked(znode.Path);
-        else
-            Znodes.Add(znode);
-    }
-
-    private void AddMasked(string znode) =>
-        Gaps.Add("the password hashes in their ACLs need the permission a, or the superuser", ExitCode.AccessDenied, znode);
 }

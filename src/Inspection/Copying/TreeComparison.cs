@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Inspection.Trees;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Copying;
 
 /// <summary>Finds what has to be written to make a server's znodes equal to copies.</summary>
 /// <param name="client">The client.</param>
@@ -16,6 +16,9 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
 
     /// <summary>Whether an ephemeral znode at the path of a copy is an update with its Stat, instead of an error.</summary>
     public bool ReportsEphemerals { get; init; }
+
+    /// <summary>Receives the existing znodes that have another type than their copies, which no write can change.</summary>
+    public CopyLosses? Losses { get; init; }
 
     /// <summary>Compares the znodes in the order of the copies, of which it reads some ahead.</summary>
     /// <exception cref="AccessDeniedException">A znode cannot be compared.</exception>
@@ -62,10 +65,14 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
             {
                 if (ReportsEphemerals)
                     return new TreeChange(ChangeKind.Update, copy.Path, After: copy) { Stat = znode.Stat };
-                throw new ToolException(
-                    ExitCode.ConditionFailed, $"{copy.Path} is an ephemeral znode of a client, so it cannot be replaced");
+                throw new OperationException(
+                    FailureKind.Conflict, $"{copy.Path} is an ephemeral znode of a client, so it cannot be replaced");
             }
+            var readingType = copy.HasKnownType && Losses is not null
+                ? ZnodeType.ReadAsync(client, copy.Path, cancellationToken) : null;
             var acl = await client.GetAclAsync(copy.Path, cancellationToken);
+            if (readingType is not null)
+                Losses!.CompareTypes(copy, await readingType);
             bool keepsAcl = copy.KeepsAcl || copy.InheritsAcl;
             var after = copy with { Data = copy.KeepsData ? znode.Data : copy.Data, Acl = keepsAcl ? acl.Entries : copy.Acl };
             var change = new TreeChange(ChangeKind.Update, copy.Path, new ZnodeContent(copy.Path, znode.Data, acl.Entries), after)
@@ -77,7 +84,7 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
         catch (NoNodeException)
         {
             return copy.KeepsData || copy.KeepsAcl
-                ? throw new ToolException(ExitCode.ConditionFailed, $"another client has deleted {copy.Path} meanwhile")
+                ? throw new OperationException(FailureKind.Conflict, $"another client has deleted {copy.Path} meanwhile")
                 : new TreeChange(ChangeKind.Create, copy.Path, After: copy);
         }
     }

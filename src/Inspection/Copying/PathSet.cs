@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Copying;
 
 /// <summary>A set of paths that needs about 20 bytes for each: it keeps 64 bits of their hashes.</summary>
 /// <remarks>For a million paths, the probability that any two have the same hash is below 1 in 10 million.</remarks>

@@ -1,18 +1,16 @@
 using Coordination.Client;
-using Coordination.Inspection;
+using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
-using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 using static System.FormattableString;
 
-namespace Coordination.Tool.Commands.Past;
+namespace Coordination.Inspection.Restoring;
 
 /// <summary>The changes that return a subtree to an earlier state, each with the Stat that its znode has now.</summary>
 internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, CancellationToken cancellationToken)
 {
-    private readonly List<string> _kept = [];
+    /// <summary>The new znodes that stay, because they have ephemeral or hidden children.</summary>
+    public List<string> Kept { get; } = [];
 
     /// <summary>Creations and updates, parents first, and then deletions, parents first.</summary>
     public List<TreeChange> Changes { get; } = [];
@@ -35,21 +33,6 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
 
     public int Count(ChangeKind kind) => Changes.Count(change => change.Kind == kind);
 
-    public void ReportNotes()
-    {
-        if (Changes.Count == 0)
-            Messages.Hint("None.");
-        if (_kept.Count > 0)
-        {
-            Messages.Hint(Invariant(
-                $"New znodes stay if they have ephemeral or hidden children: {_kept.Count:N0}, such as {_kept[0]}."));
-        }
-        var work = new RepeatableWork();
-        foreach (var change in Changes.Where(static change => change.ChangesData))
-            work.Add(change.Path, change.After!.Data.Span, isCreated: change.Kind == ChangeKind.Create);
-        work.Report(keepsZnodes: false);
-    }
-
     private async Task AddWritesAsync()
     {
         var comparison = new TreeComparison(client, newRoot: null) { ReportsEphemerals = true };
@@ -60,7 +43,7 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
         {
             if (change.Stat is { EphemeralOwner: not 0 })
             {
-                earlier.Gaps.Add("a session has an ephemeral znode at their path", ExitCode.ConditionFailed, change.Path);
+                earlier.Gaps.Add("a session has an ephemeral znode at their path", FailureKind.Conflict, change.Path);
                 continue;
             }
             if (change.Kind == ChangeKind.Create && Paths.Parent(change.Path) is { } parent)
@@ -68,7 +51,7 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
                 // A parent that this command invented would have the wrong data and, worse, an open ACL.
                 if (!created.Contains(parent) && !await HasParentAsync(parent, checkedParents))
                 {
-                    earlier.Gaps.Add("their parents are missing; undo or create these first", ExitCode.NotFound, change.Path);
+                    earlier.Gaps.Add("their parents are missing; undo or create these first", FailureKind.NotFound, change.Path);
                     continue;
                 }
                 created.Add(change.Path);
@@ -104,7 +87,7 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
                 continue;
             if (stat.NumChildren != deletedChildren.GetValueOrDefault(path))
             {
-                _kept.Add(path);
+                Kept.Add(path);
                 continue;
             }
             deletedChildren[parent] = deletedChildren.GetValueOrDefault(parent) + 1;

@@ -1,8 +1,9 @@
 using System.Text;
 using Coordination.Client;
+using Coordination.Client.Requests;
 using Coordination.Protocol;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Copying;
 
 /// <summary>What is copied of a znode.</summary>
 /// <param name="Path">Its path.</param>
@@ -25,6 +26,13 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
     /// <summary>The mode in which it is created. The ACL of these options is not used.</summary>
     public CreateOptions Options { get; init; } = CreateOptions.Persistent;
 
+    /// <summary>Whether <see cref="Options"/> were read from its source, so that an existing znode must have them, too.</summary>
+    public bool HasKnownType { get; init; }
+
+    /// <summary>Whether it was read from a server or its past, and not from a file. Its null data then stays null, and its ACL
+    /// counts as named by the caller.</summary>
+    public bool IsCopy { get; init; }
+
     /// <summary>Whether the data is that of the existing znode, instead of <see cref="Data"/>.</summary>
     public bool KeepsData { get; init; }
 
@@ -41,6 +49,9 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
 
     /// <summary>Whether the data is null. ZooKeeper distinguishes that from empty data.</summary>
     public bool HasNullData => Data.Equals(default);
+
+    /// <summary>The data to pass to a client.</summary>
+    public ReadOnlyMemory<byte> WrittenData => IsCopy && HasNullData ? NullData.Marker : Data;
 
     public bool HasOpenAcl => Acl is [var entry] && entry == Protocol.Acl.Open;
 

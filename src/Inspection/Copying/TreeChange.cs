@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Copying;
 
 internal enum ChangeKind
 {
@@ -19,7 +19,8 @@ internal sealed record TreeChange(ChangeKind Kind, string Path, ZnodeContent? Be
     /// <summary>The Stat that the znode had when it was compared; null if it did not exist.</summary>
     public Stat? Stat { get; init; }
 
-    public bool ChangesData { get; } = After is not null && (Before is null || !Before.Data.Span.SequenceEqual(After.Data.Span));
+    public bool ChangesData { get; } = After is not null && (Before is null || !Before.Data.Span.SequenceEqual(After.Data.Span)
+        || (After.IsCopy && Before.HasNullData != After.HasNullData));
 
     public bool ChangesAcl { get; } = After is not null && (Before is null || !ZnodeContent.AreEqual(Before.Acl, After.Acl));
 }
