@@ -38,7 +38,8 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
     {
         await CreateAsync(Server, "/early-from");
         Expect(130, await InterruptAsync(
-            "mv /early-from /early-to --accept-loss", static request => request.Operation == OperationCode.GetAcl));
+            "mv /early-from /early-to --accept-loss",
+            static request => request.Operation == OperationCode.GetAcl && !request.Has("/zookeeper/quota")));
         Assert.Empty(await ReadAsync(Server, "/early-to"));
     }
 
