@@ -56,9 +56,9 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
             ChangeFolder.Delete(link);
         return [.. links.Where(link => link.Chain == chain && !deleted.Contains(link))];
 
-        // The current chain can still be waiting for its first backup.
+        // The current chain can still be waiting for its first backup. Its first file also continues the backups of earlier chains.
         bool IsObsolete(ChainLink link) => (link.IsCopied || now - oldest > grace)
-            && (starts.TryGetValue(link.Chain, out long start) ? link.To <= start : link.Chain != chain);
+            && (starts.ContainsKey(link.Chain) ? link.To <= starts.Values.Min() : link.Chain != chain);
     }
 
     private void UpdateBudget(in DiskSpace space)

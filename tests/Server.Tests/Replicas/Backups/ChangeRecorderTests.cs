@@ -111,6 +111,28 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task File_that_joins_two_chains_is_kept_with_the_earlier_backup()
+    {
+        await _service.WriteAsync(Writes.Create("/c"));
+        _service.Lead("local", copiesChanges: false);
+        await _service.RecordAsync();
+        await using var standby = await _service.CloneAsync();
+        await _service.WriteAsync(Writes.Create("/lost"));
+        await _service.RecordAsync();
+        await standby.SkipAsync(epochs: 1);
+        standby.Lead(_service.PathOf("local"), copiesChanges: false);
+
+        // The first write in this file is older than both backups.
+        Assert.True(standby.Recorder.WriteIfDue(default));
+        await standby.BackUpAsync();
+        Assert.False(standby.Recorder.NeedsBackup(default));
+
+        var catalog = await BackupCatalog.ReadAsync(_service.PathOf("local"), service: null, default);
+        catalog.KeepOneHistory(_service.Time.GetUtcNow(), static _ => { }, default);
+        Assert.Empty(catalog.FindGaps());
+    }
+
+    [Fact]
     public async Task Lost_file_is_written_again_and_counts_until_it_is_copied()
     {
         await _service.WriteAsync(Writes.Set("/a", "lost"));
