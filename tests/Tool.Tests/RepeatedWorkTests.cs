@@ -71,7 +71,31 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
         await _client.DeleteRecursiveAsync("/shop");
         string notes = (await RunAsync(0, _silo.ConnectionString, "undo", "/shop", "--backup", Backup, "--dry-run")).Error;
         Assert.Matches(Warnings, notes);
-        Assert.Contains("with new ids", notes);
+        Assert.Contains("with the same ids", notes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Undo_keeps_the_ids_and_the_order_of_elements(bool usesBackup)
+    {
+        var queue = new DistributedQueue(_client, "/work/queue", "/work/claims");
+        List<Guid> ids = [await queue.PutAsync(default), await queue.PutAsync(default)];
+        ids.Add(await queue.PutWithPriorityAsync(default, 7));
+        ids.Add(await queue.PutDelayedAsync(default, DateTimeOffset.UnixEpoch));
+        string[] source = usesBackup ? ["--backup", _files.Combine("work")] : ["--to", $"0x{_client.LastZxidSeen:x}"];
+        await BackupSilo.RunAsync(_silo.ConnectionString, "backup", _files.Combine("work"));
+        await _client.DeleteRecursiveAsync("/work");
+        // This element gets the name of the first one.
+        await queue.PutAsync(default);
+
+        for (int undos = 0; undos < 2; undos++)
+            await RunAsync(0, _silo.ConnectionString, ["undo", "/work", .. source, "--yes"]);
+
+        ids.Insert(2, await queue.PutAsync(default));
+        Assert.Equal(ids.Count, (await _client.GetChildrenAsync("/work/queue")).Names.Count);
+        foreach (var id in ids)
+            Assert.Equal(id, (await Wait.ForAsync(queue.TakeAsync())).Id);
     }
 
     [Fact]

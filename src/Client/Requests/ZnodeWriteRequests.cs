@@ -37,6 +37,7 @@ internal sealed class CreateRequest : PendingRequest<CreatedZnode>
     internal static OperationCode OperationOf(CreateOptions options, OperationCode plain) =>
         options.Mode == CreateMode.Container ? OperationCode.CreateContainer
         : options.HasTimeToLive ? OperationCode.CreateTtl
+        : options.NeedsStat ? OperationCode.Create2
         : plain;
 
     internal static void WriteRecord(JuteBuffer buffer, string path, ReadOnlyMemory<byte> data, CreateOptions options)

@@ -23,6 +23,9 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
     /// <summary>The number of its next sequential child; null if only the names of its children indicate it.</summary>
     public int? Counter { get; init; }
 
+    /// <summary>When its source was created; null if that is unknown.</summary>
+    public (long Zxid, long Time)? Creation { get; init; }
+
     /// <summary>The mode in which it is created. The ACL of these options is not used.</summary>
     public CreateOptions Options { get; init; } = CreateOptions.Persistent;
 

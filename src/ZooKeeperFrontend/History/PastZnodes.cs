@@ -48,6 +48,7 @@ internal static class PastZnodes
         {
             tree.Add(new ZnodeContent(znode.Path, lacksData ? saved!.Data : znode.Data, lacksAcl ? saved!.Acl : znode.Acl ?? [])
             {
+                Creation = znode.Czxid != 0 ? (znode.Czxid, znode.Ctime) : saved?.Creation,
                 KeepsData = znode.DataStatus == PastValue.Unchanged,
                 KeepsAcl = znode.AclStatus == PastValue.Unchanged,
                 Options = saved?.Options ?? OptionsOf(znode.Owner),

@@ -86,7 +86,7 @@ internal sealed class ClientRestore(CommandScope scope, BackupReader backup)
         Report(_ephemerals, "ephemeral znodes were left out");
         Report(_expiring, "containers and znodes with a time to live became persistent");
         Report(_quotas, "quotas were left out; 'coordination quota' sets them");
-        _work.Report(keepsZnodes: false);
+        _work.Report(keepsIds: false);
     }
 
     private static void Report(long count, string what)

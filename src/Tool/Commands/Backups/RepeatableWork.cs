@@ -58,13 +58,13 @@ internal sealed class RepeatableWork
         (isElement ? Queues : _sequences).Add(Paths.Parent(path)!);
     }
 
-    /// <param name="keepsZnodes">Whether the znodes keep their zxids, and so the elements of queues their ids.</param>
+    /// <param name="keepsIds">Whether the elements of queues keep their ids.</param>
     /// <param name="arePaused">Whether the jobs were paused.</param>
-    public void Report(bool keepsZnodes, bool arePaused = false)
+    public void Report(bool keepsIds, bool arePaused = false)
     {
         const string ticks = "can repeat the ticks that have run since, as first attempts";
         Report(Jobs, arePaused ? $"these jobs are paused. After 'job resume', they {ticks}" : $"these jobs {ticks}");
-        string ids = keepsZnodes ? "with the same ids" : "with new ids, so an id is no safe key for idempotency";
+        string ids = keepsIds ? "with the same ids" : "with new ids, so an id is no safe key for idempotency";
         Report(Queues, $"these queues can deliver completed elements again, {ids}");
         Report(Counters, "these counters can issue numbers again");
     }

@@ -225,7 +225,7 @@ internal sealed class RestoreCommand
             ZnodeText.Hex(restoration.LastZxid), ZnodeText.Hex(content.State.Zxid), service,
             ZnodeText.Time(restoration.LastTime.ToUnixTimeMilliseconds()), restoration.Znodes + (pause?.Created ?? 0),
             [.. work.Jobs], [.. work.Queues], work.Counters));
-        work.Report(keepsZnodes: true, arePaused: pause is not null);
+        work.Report(keepsIds: true, arePaused: pause is not null);
         if (pause is null && work.Jobs.Count > 0)
             Messages.Hint("To check the jobs before they run, restore again with --pause-jobs.");
     }

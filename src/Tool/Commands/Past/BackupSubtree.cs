@@ -33,6 +33,7 @@ internal static class BackupSubtree
                     AclTable.Decode(znode.Acl.Span), znode.CreatedChildren > 0)
                 {
                     Counter = znode.CreatedChildren,
+                    Creation = (znode.Czxid, znode.Ctime),
                     Options = PastZnodes.OptionsOf(znode.EphemeralOwner),
                 };
             }
