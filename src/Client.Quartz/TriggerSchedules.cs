@@ -24,7 +24,10 @@ internal static class TriggerSchedules
         ICalendarIntervalTrigger calendar => Of(calendar),
         // After its last firing, a trigger knows no times at all.
         _ => new Described(Describe(trigger), after => Truncate(trigger.GetFireTimeAfter(after.AddTicks(SubMillisecond)))
-            ?? (after < fired ? fired : null)) { Zone = ZoneOfTimes(trigger) },
+            ?? (after < fired ? fired : null))
+        {
+            Zone = ZoneOfTimes(trigger),
+        },
     };
 
     internal static JobSchedule Once(DateTimeOffset tick) => new Described("once", after => after < tick ? tick : null);

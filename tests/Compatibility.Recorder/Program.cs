@@ -37,9 +37,8 @@ async Task RecordEnsembleAsync()
 {
     using var folder = new TemporaryDirectory();
     int gateway = FreePort.Take();
-    await using var silo = await SiloProcess.StartAsync(
-        OptionsOf(["--ensemble", "1=127.0.0.1:24874", "--server-id", "1", "--no-founding", "false"], gateway)
-            with { DataDirectory = folder.Path });
+    var options = OptionsOf(["--ensemble", "1=127.0.0.1:24874", "--server-id", "1", "--no-founding", "false"], gateway);
+    await using var silo = await SiloProcess.StartAsync(options with { DataDirectory = folder.Path });
     await FillAsync(silo, gateway, "operated-ensemble");
     await silo.KillAsync();
     await RunAsync($"tar c -C '{folder.Path}' . | gzip -9n > operated-ensemble.tgz");

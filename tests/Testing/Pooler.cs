@@ -51,7 +51,8 @@ public sealed class Pooler : IAsyncDisposable
     /// <param name="standby">The second server.</param>
     /// <param name="settings">Further lines of its configuration.</param>
     public static Task<Pooler> StartPgpoolAsync(PostgresServer primary, PostgresServer standby, string settings) => StartAsync(
-        "/usr/sbin/pgpool", "pgpool2", ["-n", "-F", "/dev/null", "-f"], (port, folder) => string.Create(CultureInfo.InvariantCulture,
+        "/usr/sbin/pgpool", "pgpool2", ["-n", "-F", "/dev/null", "-f"],
+        (port, folder) => string.Create(CultureInfo.InvariantCulture,
             $"""
             backend_clustering_mode = 'streaming_replication'
             listen_addresses = '127.0.0.1'
@@ -88,7 +89,8 @@ public sealed class Pooler : IAsyncDisposable
     }
 
     // The last argument of the program is the file that configure returns for a port and a folder.
-    private static async Task<Pooler> StartAsync(string program, string package, string[] arguments, Func<int, string, string> configure)
+    private static async Task<Pooler> StartAsync(
+        string program, string package, string[] arguments, Func<int, string, string> configure)
     {
         if (!File.Exists(program))
             throw new MissingProgramException(Path.GetFileName(program), package);

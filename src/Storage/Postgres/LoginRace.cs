@@ -104,7 +104,8 @@ internal readonly record struct Login(NpgsqlConnection Connection, NpgsqlDataSou
         {
             try
             {
-                return new Login(blocks ? source.OpenConnection() : await source.OpenConnectionAsync().ConfigureAwait(false), source);
+                var opened = blocks ? source.OpenConnection() : await source.OpenConnectionAsync().ConfigureAwait(false);
+                return new Login(opened, source);
             }
             catch (BalancedSessionException) when (attempt < BalancedAttempts)
             {

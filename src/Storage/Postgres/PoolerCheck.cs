@@ -73,7 +73,8 @@ internal static class PoolerCheck
 
     // A proxy that shares only unchanged sessions, such as RDS Proxy, pins the session at this statement. It does the same at the
     // first statement of a silo's other connections.
-    private static async Task<string> MarkAsync(NpgsqlConnection connection, CancellationToken cancellationToken, int? timeout = null)
+    private static async Task<string> MarkAsync(
+        NpgsqlConnection connection, CancellationToken cancellationToken, int? timeout = null)
     {
         string mark = Guid.NewGuid().ToString("N");
         await using var command = new NpgsqlCommand($"SET {Parameter} = '{mark}'", connection);

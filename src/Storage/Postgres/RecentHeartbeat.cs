@@ -41,7 +41,8 @@ internal sealed class RecentHeartbeat(Func<Task<bool>> sendExtra)
             throw new LogUnavailableException("this silo is no longer in the table of silos");
     }
 
-    private static bool IsRecent(Heartbeat? heartbeat) => heartbeat is not null && Stopwatch.GetElapsedTime(heartbeat.Began) <= _maxAge;
+    private static bool IsRecent(Heartbeat? heartbeat) =>
+        heartbeat is not null && Stopwatch.GetElapsedTime(heartbeat.Began) <= _maxAge;
 
     private sealed record Heartbeat(long Began, Task<bool> Result);
 }

@@ -41,8 +41,8 @@ internal sealed class UsedTimelines(Action onMoved)
             if (timeline < highest)
             {
                 throw new WrongServerException(
-                    $"the server is a primary that was replaced: it has the timeline {timeline}, and this silo has used the timeline "
-                    + $"{highest}. Shut that server down. If you have restored it on purpose, restart the silo");
+                    $"the server is a primary that was replaced: it has the timeline {timeline}, and this silo has used the "
+                    + $"timeline {highest}. Shut that server down. If you have restored it on purpose, restart the silo");
             }
             _highestOfSystem[system] = timeline;
             bool hasMoved = _last is not null && _last != (system, timeline);

@@ -5,7 +5,8 @@ namespace Coordination.Cluster.Tests.LostHistory;
 internal static class PatientConnections
 {
     /// <summary>Connects to a silo that may be restarting, or waiting for its database.</summary>
-    public static async Task<RawZooKeeperClient> ConnectWhenServedAsync(this ITestCluster cluster, int silo, ConnectParameters parameters)
+    public static async Task<RawZooKeeperClient> ConnectWhenServedAsync(
+        this ITestCluster cluster, int silo, ConnectParameters parameters)
     {
         RawZooKeeperClient? client = null;
         await Wait.UntilAsync(TryConnectAsync, () => cluster.Output);

@@ -1,6 +1,7 @@
 namespace Coordination.Cluster.Tests.LostHistory;
 
-/// <summary>Random restarts, promotions and restores of a database whose role cannot read the timeline. No operator helps.</summary>
+/// <summary>Random restarts, promotions and restores of a database whose role cannot read the timeline. No operator
+/// helps.</summary>
 [Trait("Length", "long")]
 public sealed class RandomLossTests(ITestOutputHelper output) : IAsyncLifetime
 {
