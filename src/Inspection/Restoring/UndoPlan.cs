@@ -18,6 +18,9 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
     /// <summary>How many of the compared znodes need no change.</summary>
     public long Unchanged { get; private set; }
 
+    /// <summary>Whether all elements of queues return with their ids.</summary>
+    public bool KeepsElementIds { get; private set; }
+
     public string Summary => Invariant(
         $"create {Count(ChangeKind.Create):N0}, update {Count(ChangeKind.Update):N0}, delete {Count(ChangeKind.Delete):N0}");
 
@@ -25,6 +28,7 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
         ICoordinationClient client, EarlierTree earlier, bool keepsNew, CancellationToken cancellationToken)
     {
         var plan = new UndoPlan(client, earlier, cancellationToken);
+        plan.KeepsElementIds = await RestoredElements.KeepIdsAsync(client, earlier, cancellationToken);
         await plan.AddWritesAsync();
         if (!keepsNew)
             await plan.AddDeletionsAsync();

@@ -31,8 +31,11 @@ internal sealed class RestorePlans(ConsoleRequest request, ICoordinationClient c
         if (undo.Changes.Count == 0)
             throw new ConsoleException(Status409Conflict, $"{request.Path} has this data already.");
         var changes = await new PlannedWrites(request, client, new CopyLosses()).PlanAsync(undo.Changes, []);
-        string summary = present is null ? $"Create {request.Path} again." : $"Restore {request.Path}, which was created again.";
-        return new ChangePlan(summary, changes, request.Path)
+        string path = undo.Changes[^1].Path;
+        string summary = path != request.Path ? $"Create {request.Path} again as {path}, so that the element keeps its id."
+            : present is null ? $"Create {path} again."
+            : $"Restore {path}, which was created again.";
+        return new ChangePlan(summary, changes, path)
         {
             Diff = DataDiff.OfStored((undo.Changes[^1].Before?.Data ?? default).Span, bytes, ZnodePlans.MaxDiffLines),
             Warnings = parents.Missing.Count == 0 ? [] : ["Its missing parents get their earlier ACLs, but no data."],

@@ -1,3 +1,4 @@
+using Coordination.Client.Recipes;
 using static Coordination.WebConsole.Tests.Support.ConsoleUnderTest;
 using RawZooKeeperClient = Coordination.Testing.RawProtocol.RawZooKeeperClient;
 
@@ -170,6 +171,23 @@ public sealed class SameCopyTests(SharedServers servers)
 
         Assert.DoesNotContain(DigestOf("second").Id, rejected.Text);
         Assert.Null(await console.Client.ExistsAsync(path));
+    }
+
+    [Theory]
+    [MemberData(nameof(Both))]
+    public async Task Restored_element_of_a_queue_keeps_its_id(Interface kind)
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        var queue = new DistributedQueue(console.Client, $"{root}/queue", $"{root}/claims");
+        await using var user = await Operator.OpenAsync(servers, console, kind);
+        var id = await queue.PutAsync("order"u8.ToArray());
+        string name = Assert.Single((await console.Client.GetChildrenAsync($"{root}/queue")).Names);
+        await console.Client.DeleteAsync($"{root}/queue/{name}");
+
+        (await user.RestoreAsync($"{root}/queue/{name}")).Expect(true);
+
+        Assert.Equal(id, (await Wait.ForAsync(queue.TakeAsync())).Id);
     }
 
     private static async Task<string> NextAsync(ConsoleUnderTest console, string parent) =>

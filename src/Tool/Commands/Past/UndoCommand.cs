@@ -62,12 +62,11 @@ internal sealed class UndoCommand
             await earlier.ReadLogAsync(given, backup);
         else
             await earlier.ReadBackupAsync(backup!, findsAbsent: !arguments.GetValue(_keepsNew));
-        bool keepsIds = await RestoredElements.KeepIdsAsync(client, earlier.Tree, scope.CancellationToken);
         var plan = await UndoPlan.CreateAsync(client, earlier.Tree, arguments.GetValue(_keepsNew), scope.CancellationToken);
         Messages.Hint($"Changes that return {path} to its state {earlier.Description}:");
         if (isDryRun || !scope.IsJson)
             await ChangeList.WriteAsync(scope, plan.Changes.ToAsyncEnumerable(), []);
-        ReportNotes(plan, keepsIds);
+        ReportNotes(plan);
         if (earlier.Deletion is var (root, start))
         {
             Messages.Warning(
@@ -88,7 +87,7 @@ internal sealed class UndoCommand
         return exitCode;
     }
 
-    private static void ReportNotes(UndoPlan plan, bool keepsIds)
+    private static void ReportNotes(UndoPlan plan)
     {
         if (plan.Changes.Count == 0)
             Messages.Hint("None.");
@@ -100,7 +99,7 @@ internal sealed class UndoCommand
         var work = new RepeatableWork();
         foreach (var change in plan.Changes.Where(static change => change.ChangesData))
             work.Add(change.Path, change.After!.Data.Span, isCreated: change.Kind == ChangeKind.Create);
-        work.Report(keepsIds);
+        work.Report(plan.KeepsElementIds);
     }
 
     /// <summary>Prints the gaps, and returns the exit code.</summary>

@@ -1,19 +1,18 @@
 using Coordination.Client;
 using Coordination.Client.Recipes;
-using Coordination.Inspection;
 using Coordination.Inspection.Copying;
-using Coordination.Inspection.Restoring;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 
-namespace Coordination.Tool.Commands.Past;
+namespace Coordination.Inspection.Restoring;
 
 /// <summary>Lets the elements of queues keep their ids. An id follows from the creation of a znode, so an element that is created
 /// again gets a name that contains its id, and that has the same place in the queue.</summary>
 internal static class RestoredElements
 {
     /// <returns>Whether the ids of all elements are known.</returns>
-    public static async Task<bool> KeepIdsAsync(CoordinationClient client, EarlierTree earlier, CancellationToken cancellationToken)
+    public static async Task<bool> KeepIdsAsync(
+        ICoordinationClient client, EarlierTree earlier, CancellationToken cancellationToken)
     {
         var parents = earlier.Znodes.Select(static znode => Paths.Parent(znode.Path)).ToHashSet();
         var elements = earlier.Znodes.Index().Where(one => NeedsId(one.Item) && !parents.Contains(one.Item.Path)).ToList();
@@ -31,7 +30,7 @@ internal static class RestoredElements
             // The names of a queue begin at 0 again after it was empty, so another element can have this one.
             if (present is not null)
                 earlier.Absent.Add(element.Path);
-            var id = ElementId.Of(ChrootPath.ToServer(client.Chroot, element.Path), zxid, time);
+            var id = ElementId.Of(ChrootPath.ToServer(ServerPaths.RootOf(client), element.Path), zxid, time);
             string path = Paths.Child(Paths.Parent(element.Path)!, ElementName.WithId(NameOf(element), id));
             earlier.Znodes[index] = element with { Path = path };
             renamed.Add(path);
