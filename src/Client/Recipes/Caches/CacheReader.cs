@@ -108,5 +108,5 @@ internal sealed class CacheReader(ICoordinationClient client, string root, Cache
         Known,
     }
 
-    private sealed record Found(string Path, Presence Presence, Znode? Znode = null);
+    private readonly record struct Found(string Path, Presence Presence, Znode? Znode = null);
 }

@@ -62,8 +62,14 @@ internal sealed class CacheState(Action<CacheUpdate> published)
         }
         if (now.UnreadablePaths != before.UnreadablePaths)
             paths = paths.Concat([.. _hidden]);
-        List<CacheChange> changes =
-            [.. paths.Distinct().Select(path => Compare(path, before, now)).Where(static one => !one.IsEmpty)];
+        // A first load has a change for each znode, so these collections begin with that size.
+        var compared = new HashSet<string>(tree.Touched.Count, StringComparer.Ordinal);
+        var changes = new List<CacheChange>(before == CacheSnapshot.Empty ? tree.Touched.Count : 1);
+        foreach (string path in paths)
+        {
+            if (compared.Add(path) && Compare(path, before, now) is { IsEmpty: false } change)
+                changes.Add(change);
+        }
         _snapshot = now;
         if (changes.Count > 0 || before == CacheSnapshot.Empty)
             published(new CacheUpdate(now, changes));
