@@ -24,7 +24,8 @@ public sealed partial class DeploymentTests
         CheckOptions(unit);
         // systemd checks that the program exists.
         await File.WriteAllTextAsync(file, PackedLibraries.Replace(unit, "/opt/coordination/coordination serve", "/bin/true"));
-        var verify = new ProcessStartInfo("systemd-analyze", ["verify", "--man=no", file]);
+        // The machine's other units have warnings of their own.
+        var verify = new ProcessStartInfo("systemd-analyze", ["verify", "--man=no", "--recursive-errors=no", file]);
         Assert.Empty(await ClientProgram.RunAsync(verify, "systemd", TimeSpan.FromSeconds(30)));
     }
 
