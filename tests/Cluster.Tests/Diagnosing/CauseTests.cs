@@ -138,7 +138,12 @@ public sealed class CauseTests(ITestOutputHelper output)
         // This comes last, because a silo that returns within a heartbeat of a kill counts as the killed silo's replacement.
         await stopped.TerminateAsync(Wait.Timeout);
         await Wait.UntilAsync(async () =>
-            JsonNode.Parse(await diagnosed.GetAsync(0, "/api/v1/cluster"))!["servers"]!.AsArray().Count == 2);
+        {
+            var servers = JsonNode.Parse(await diagnosed.GetAsync(0, "/api/v1/cluster"))!["servers"]!.AsArray();
+            // An ensemble still needs its stopped server, so that stays in the list.
+            return servers.Count == (cluster.Mode.HasDatabase ? 2 : 3) && servers.Count(static one => one!["zxid"] is not null) == 2
+                && !(await diagnosed.ReadFindingsAsync()).Select(CauseOf).Contains("no-response");
+        });
         Assert.DoesNotContain("vanished-silo", (await diagnosed.ReadFindingsAsync()).Select(CauseOf));
     }
 
