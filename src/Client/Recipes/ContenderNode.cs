@@ -49,9 +49,11 @@ internal sealed class ContenderNode
     /// <param name="prefix">The prefix of the names before the counter: <c>lock-</c>.</param>
     /// <param name="data">The data, for other contenders to read.</param>
     /// <param name="cancellationToken">Cancels the wait. If the znode is created nevertheless, it is deleted again.</param>
+    /// <param name="existing">An ancestor of the queue that is never created; null if all are.</param>
+    /// <exception cref="NoNodeException">That ancestor does not exist.</exception>
     internal static async Task<ContenderNode> EnterAsync(
         ICoordinationClient client, string parent, string prefix, ReadOnlyMemory<byte> data,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, string? existing = null)
     {
         for (int missing = 0; ; missing++)
         {
@@ -71,8 +73,10 @@ internal sealed class ContenderNode
             await client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
             if (isParentMissing)
             {
-                await RecipeCreate.EnsurePathAsync(client, parent, CreateOptions.Container, cancellationToken)
-                    .ConfigureAwait(false);
+                var creating = existing is null
+                    ? RecipeCreate.EnsurePathAsync(client, parent, CreateOptions.Container, cancellationToken)
+                    : RecipeCreate.EnsureBelowAsync(client, existing, parent, CreateOptions.Container, cancellationToken);
+                await creating.ConfigureAwait(false);
             }
             return await EphemeralNode.WaitOrReleaseAsync(
                 CreateAsync(client, parent, prefix, data), static node => node.LeaveAsync(), cancellationToken)

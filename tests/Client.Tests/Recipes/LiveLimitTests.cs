@@ -62,6 +62,26 @@ public sealed class LiveLimitTests(Servers servers) : ClientTest(servers)
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
+    public async Task Waiting_contenders_do_not_create_a_deleted_count(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(Options(kind) with { LoggerFactory = _log });
+        await SetAsync(client, "1");
+        var semaphore = new DistributedSemaphore(client, Limit, countPath: Limit);
+        await using var held = await semaphore.AcquireAsync();
+        var waiting = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => semaphore.AcquireAsync()));
+        await Wait.UntilAsync(async () => await client.CountDescendantsAsync(Limit) == 7);
+
+        await client.DeleteRecursiveAsync(Limit);
+
+        await Wait.UntilAsync(() => _log.Warnings.Any(static line => line.Contains("does not exist")));
+        await Wait.AssertPendingAsync(waiting);
+        await client.CreateAsync(Limit, "3");
+        await Wait.ForAsync(waiting);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
     public async Task Workers_of_two_queues_share_a_limit(ServerKind kind)
     {
         await using var client = await ConnectAsync(kind);

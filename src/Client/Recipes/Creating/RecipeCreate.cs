@@ -75,6 +75,16 @@ internal static class RecipeCreate
             await CreateWithParentsAsync(client, path, options, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Creates the missing znodes of a path below one of its ancestors.</summary>
+    /// <exception cref="NoNodeException">The ancestor does not exist.</exception>
+    internal static async ValueTask EnsureBelowAsync(
+        ICoordinationClient client, string ancestor, string path, CreateOptions options, CancellationToken cancellationToken)
+    {
+        if (ParentOf(path) != ancestor)
+            await EnsureBelowAsync(client, ancestor, ParentOf(path), options, cancellationToken).ConfigureAwait(false);
+        await EnsureAsync(client, path, options, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Creates an empty znode, unless it exists.</summary>
     /// <exception cref="NoNodeException">The parent does not exist.</exception>
     internal static async Task EnsureAsync(

@@ -36,6 +36,9 @@ public sealed class DistributedLock
     /// <exception cref="ArgumentOutOfRangeException">The delay is negative or longer than an hour.</exception>
     public TimeSpan LockDelay { get; init => field = LockDelayMarker.Check(value); }
 
+    /// <inheritdoc cref="LockQueueOptions.Existing"/>
+    internal string? Existing { get; init; }
+
     /// <summary>Acquires the lock. Waits as long as necessary, across lost connections and ended sessions.</summary>
     /// <param name="cancellationToken">Cancels the wait, and removes the contender from the queue.</param>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
@@ -59,7 +62,8 @@ public sealed class DistributedLock
     /// <returns>Null if the lock is not free and <paramref name="mayWait"/> is false.</returns>
     internal async Task<LockHandle?> AttemptAsync(bool mayWait, CancellationToken cancellationToken) =>
         await LockQueue.AcquireAsync(
-            _client, new LockQueueOptions(_path, Prefix, LockQueue.Previous, _data, LockDelay), mayWait, cancellationToken)
+            _client, new LockQueueOptions(_path, Prefix, LockQueue.Previous, _data, LockDelay) { Existing = Existing }, mayWait,
+            cancellationToken)
             .ConfigureAwait(false) is { } node ? new LockHandle(_client, node) : null;
 
     /// <summary>Lists the descriptions of the contenders, starting with the holder.</summary>

@@ -36,7 +36,14 @@ public sealed class DistributedSemaphore
     /// <paramref name="path"/>. Lowering the number ends no lease. While the znode is missing or invalid, no lease is granted, and
     /// the client logs a warning.</param>
     public DistributedSemaphore(ICoordinationClient client, string path, string countPath)
-        : this(client, path) => _liveCount = new LeaseCount(client, ChrootPath.ToServer(string.Empty, countPath));
+        : this(client, path)
+    {
+        _liveCount = new LeaseCount(client, ChrootPath.ToServer(string.Empty, countPath));
+        // A contender creates the parents of its znodes as containers. If it created the count in this way, the server would later
+        // delete the number that an operator has set there.
+        if (_leases.StartsWith($"{_liveCount.Path}/", StringComparison.Ordinal))
+            _lock = new DistributedLock(client, $"{_path}/locks") { Existing = _liveCount.Path };
+    }
 
     private DistributedSemaphore(ICoordinationClient client, string path)
     {
@@ -83,41 +90,62 @@ public sealed class DistributedSemaphore
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
             await WaitForCountAsync(cancellationToken).ConfigureAwait(false);
-            var held = await _lock.AcquireAsync(cancellationToken).ConfigureAwait(false);
-            LockHandle? lease = null;
             try
             {
-                (_, lease) = await TakeAsync(mayWait: true, held.LostToken, cancellationToken).ConfigureAwait(false);
-                await held.DisposeAsync().ConfigureAwait(false);
+                if (await TakeUnderLockAsync(cancellationToken).ConfigureAwait(false) is { } lease)
+                    return lease;
             }
-            catch
+            catch (NoNodeException) when (_lock.Existing is not null)
             {
-                EphemeralNode.Abandon(DistributedMultiLock.ReleaseAsync(lease is null ? [held] : [held, lease]));
-                throw;
+                // The count was deleted with the contenders below it.
             }
-            if (lease is not null)
-                return lease;
+        }
+    }
+
+    private async Task<LockHandle?> TakeUnderLockAsync(CancellationToken cancellationToken)
+    {
+        var held = await _lock.AcquireAsync(cancellationToken).ConfigureAwait(false);
+        LockHandle? lease = null;
+        try
+        {
+            (_, lease) = await TakeAsync(mayWait: true, held.LostToken, cancellationToken).ConfigureAwait(false);
+            await held.DisposeAsync().ConfigureAwait(false);
+            return lease;
+        }
+        catch
+        {
+            EphemeralNode.Abandon(DistributedMultiLock.ReleaseAsync(lease is null ? [held] : [held, lease]));
+            throw;
         }
     }
 
     // A single attempt does not queue for the lock, since its holder may be waiting for long although a lease is free.
     private async Task<LockHandle?> AcquireFreeAsync(CancellationToken cancellationToken)
     {
-        if (await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) == 0)
-            return null;
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
-            var (outcome, lease) = await TakeAsync(mayWait: false, CancellationToken.None, cancellationToken).ConfigureAwait(false);
-            if (outcome != Outcome.Lost)
-                return lease;
+            if (await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) == 0)
+                return null;
+            try
+            {
+                var taking = TakeAsync(mayWait: false, CancellationToken.None, cancellationToken);
+                var (outcome, lease) = await taking.ConfigureAwait(false);
+                if (outcome != Outcome.Lost)
+                    return lease;
+            }
+            catch (NoNodeException) when (_lock.Existing is not null)
+            {
+                return null;
+            }
         }
     }
 
     private async Task<(Outcome Outcome, LockHandle? Lease)> TakeAsync(
         bool mayWait, CancellationToken lockLost, CancellationToken cancellationToken)
     {
-        var node = await ContenderNode.EnterAsync(_client, _leases, Prefix, default, cancellationToken).ConfigureAwait(false);
+        var node = await ContenderNode.EnterAsync(_client, _leases, Prefix, default, cancellationToken, _lock.Existing)
+            .ConfigureAwait(false);
         var outcome = Outcome.Lost;
         try
         {
@@ -167,7 +195,6 @@ public sealed class DistributedSemaphore
         }
     }
 
-    // A contender creates the parents of its znodes. It must not create the count in this way, as an empty container.
     private async Task WaitForCountAsync(CancellationToken cancellationToken)
     {
         if (_liveCount is null || await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) > 0)
