@@ -61,9 +61,9 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
         await Wait.UntilAsync(async () => await client.ExistsAsync("/runs/42/report") is not null || running.Task.IsCompleted);
         await Wait.UntilAsync(async () => await client.ExistsAsync("/joins/queue") is not { NumChildren: > 0 });
 
-        var stats = await Task.WhenAll("sales stock joined report".Split(' ')
+        var stats = await Task.WhenAll("sales stock report".Split(' ')
             .Select(async name => (await client.ExistsAsync($"/runs/42/{name}"))!.Value.Czxid));
-        Assert.True(Math.Max(stats[0], stats[1]) < stats[2] && stats[2] < stats[3]);
+        Assert.True(Math.Max(stats[0], stats[1]) < stats[2]);
         Assert.Empty(await OptionalRead.ChildrenAsync(client, "/tasks/queue", default));
     }
 
@@ -88,17 +88,18 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
             string task = Encoding.UTF8.GetString(item.Data.Span);
             await CleanAsync(item.FencingToken, token);
             item.Transaction.Create(task, "the result"u8.ToArray());
-            item.AddSuccessor(joins, Encoding.UTF8.GetBytes(task[..task.LastIndexOf('/')]));
+            item.AddSuccessor(joins, item.Data);
         }
 
         async Task CheckRunAsync(QueueItem item, CancellationToken token)
         {
-            string run = Encoding.UTF8.GetString(item.Data.Span);
-            var done = (await client.GetChildrenAsync(run, token)).Names;
-            if (!done.Contains("sales") || !done.Contains("stock") || done.Contains("joined"))
+            string task = Encoding.UTF8.GetString(item.Data.Span), run = task[..task.LastIndexOf('/')];
+            if (await client.ExistsAsync($"{run}/sales", token) is not { } sales
+                || await client.ExistsAsync($"{run}/stock", token) is not { } stock)
                 return;
-            item.Transaction.Create($"{run}/joined"); // If two workers get here, one fails, and its retry finds the znode.
-            item.AddSuccessor(tasks, Encoding.UTF8.GetBytes($"{run}/report"));
+            // Only the element of the later task starts the report, so it starts once.
+            if (task == (sales.Czxid > stock.Czxid ? $"{run}/sales" : $"{run}/stock"))
+                item.AddSuccessor(tasks, Encoding.UTF8.GetBytes($"{run}/report"));
         }
         // end
     }
