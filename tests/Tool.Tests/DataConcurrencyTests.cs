@@ -74,6 +74,25 @@ public sealed class DataConcurrencyTests(Servers servers) : IClassFixture<Server
         Assert.Empty(await ReadAsync(servers[server], "/halved"));
     }
 
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Move_fails_and_names_a_copy_whose_source_another_client_has_deleted(ServerKind server)
+    {
+        await CreateAsync(servers[server], "/consumed", "/consumed/a", "/consumed/b");
+        await using var other = await ConnectAsync(servers[server]);
+        await using var relay = new RequestRelay(servers[server], async request =>
+        {
+            if (request.IsWrite("/consumed-copy/b", OperationCode.Create, OperationCode.Create2))
+                await other.DeleteAsync("/consumed/a");
+        });
+        var run = await ToolRun.RunAsync(relay.Address, "mv", "/consumed", "/consumed-copy", "--accept-loss");
+        Expect(4, run);
+        Assert.Contains("  /consumed-copy/a\n", run.Error);
+        Assert.DoesNotContain("/consumed-copy/b", run.Error);
+        Assert.Empty(await ReadAsync(servers[server], "/consumed"));
+    }
+
     [Fact]
     public async Task Mirror_reads_current_data_from_a_read_write_server()
     {

@@ -153,13 +153,14 @@ public abstract class EverydayCommandTests(string server)
         Assert.Equal(before, await ReadAsync(server, "/moved"));
         Assert.True((await client.DeleteAsync("/target/moved/c")).IsOk);
 
-        // The deletion fails.
+        // The deletion would fail.
         await SetPermissionsAsync(server, "/moved/a", Permissions.Create | Permissions.Read | Permissions.Admin);
         failed = await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume", "--accept-loss");
         Expect(5, failed);
-        Assert.Contains("The same command with --resume moves the rest.", failed.Error);
-        string expected = before.Replace("/moved", "/target/moved").Replace("/a a\n", "/a a world:anyone:Read, Create, Admin\n");
-        Assert.Equal(expected, await ReadAsync(server, "/target/moved"));
+        Assert.Contains("/moved is complete and unchanged.", failed.Error);
+        string expected = before.Replace("/a a\n", "/a a world:anyone:Read, Create, Admin\n");
+        Assert.Equal(expected, await ReadAsync(server, "/moved"));
+        Assert.Equal(expected.Replace("/moved", "/target/moved"), await ReadAsync(server, "/target/moved"));
 
         await SetPermissionsAsync(server, "/moved/a", Permissions.All);
         Expect(0, await ToolRun.RunAsync(server, "mv", "/moved", "/target/moved", "--resume", "--accept-loss"));

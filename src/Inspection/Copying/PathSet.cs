@@ -10,6 +10,8 @@ internal sealed class PathSet
 {
     private readonly HashSet<long> _hashes = [];
 
+    public int Count => _hashes.Count;
+
     public bool Add(string path) => _hashes.Add(Hash(path));
 
     public bool Contains(string path) => _hashes.Contains(Hash(path));

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
+using Coordination.Protocol;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Data.Copying;
@@ -13,10 +14,13 @@ namespace Coordination.Tool.Commands.Data.Copying;
 internal sealed class CopiedTreeDeletion(
     ICoordinationClient reader, ICoordinationClient client, string root, PathSet copied)
 {
-    private readonly Queue<Task<bool>> _deletions = new();
+    private readonly Queue<(string Path, Task<ErrorCode> Outcome)> _deletions = new();
 
-    /// <summary>How many znodes were deleted.</summary>
+    /// <summary>How many znodes it has deleted.</summary>
     public long Count { get; private set; }
+
+    /// <summary>Their paths. A znode that another client has deleted first is not among them.</summary>
+    public PathSet Deleted { get; } = new();
 
     /// <summary>Deletes the znodes that are as they were copied. Returns whether these were all.</summary>
     public async Task<bool> TryDeleteAsync(CancellationToken cancellationToken)
@@ -46,33 +50,35 @@ internal sealed class CopiedTreeDeletion(
     {
         if (_deletions.Count == ReadAhead.MaxInFlight)
             await WaitAsync();
-        _deletions.Enqueue(znode.Stat is { } stat && copied.Contains(CopiedTree.VersionOf(znode.Path, stat))
+        var outcome = znode.Stat is { } stat && copied.Contains(CopiedTree.VersionOf(znode.Path, stat))
             ? TryDeleteAsync(znode.Path, stat.Version, cancellationToken)
-            : Task.FromResult(false));
+            : Task.FromResult(ErrorCode.BadVersion);
+        _deletions.Enqueue((znode.Path, outcome));
     }
 
+    // Returns whether the znode is gone.
     private async Task<bool> WaitAsync()
     {
-        bool isDeleted = await _deletions.Dequeue();
-        if (isDeleted)
+        var (path, outcome) = _deletions.Dequeue();
+        var code = await outcome;
+        if (code == ErrorCode.Ok)
+        {
             Count++;
-        return isDeleted;
+            Deleted.Add(path);
+        }
+        return code is ErrorCode.Ok or ErrorCode.NoNode;
     }
 
-    private async Task<bool> TryDeleteAsync(string path, int version, CancellationToken cancellationToken)
+    private async Task<ErrorCode> TryDeleteAsync(string path, int version, CancellationToken cancellationToken)
     {
         try
         {
             await client.DeleteAsync(path, version, cancellationToken);
-            return true;
+            return ErrorCode.Ok;
         }
-        catch (NoNodeException)
+        catch (CoordinationException exception) when (exception is NoNodeException or BadVersionException or NotEmptyException)
         {
-            return true;
-        }
-        catch (Exception exception) when (exception is BadVersionException or NotEmptyException)
-        {
-            return false;
+            return exception.Code;
         }
     }
 }

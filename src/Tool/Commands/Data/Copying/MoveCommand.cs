@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
@@ -38,6 +39,27 @@ internal sealed class MoveCommand
             return znode;
         });
         await move.CheckMoveAsync(listing, cancellationToken);
+    }
+
+    // The other client may have been a second run of this move, and then these copies are the only ones. So the user must decide.
+    // A parent does not count, because the server deletes a container whose children this command has moved.
+    private static async Task CheckSurvivorsAsync(SubtreeCopy move, Func<string, bool> isDeletedByOther, CommandScope scope)
+    {
+        long count = 0;
+        await foreach (var znode in new TreeReader(move.Target).ReadAsync(move.TargetPath, scope.CancellationToken))
+        {
+            if (znode.Stat?.NumChildren > 0 || !isDeletedByOther(Paths.Rebase(znode.Path, move.TargetPath, move.SourcePath)))
+                continue;
+            Messages.Hint($"  {Printable.Line(znode.Path)}");
+            count++;
+        }
+        if (count > 0)
+        {
+            throw new ToolException(
+                ExitCode.ConditionFailed,
+                $"the move is complete, but the sources of these {count} znodes were deleted by another client or expired after "
+                + "they were copied. Delete the copies unless you need them");
+        }
     }
 
     // The old quotas are deleted before their subtree, whose ACL decides who may do that.
@@ -87,29 +109,39 @@ internal sealed class MoveCommand
     /// <returns>The number of moved znodes.</returns>
     private async Task<long> MoveAsync(CommandScope scope, SubtreeCopy move, SubtreeCopy? ofQuotas)
     {
-        var copied = new PathSet();
+        PathSet copied = new(), copiedPaths = new();
         await using var deleting = await CopyArguments.ConnectAsync(scope);
         var deletion = new CopiedTreeDeletion(move.Source, deleting, move.SourcePath, copied);
         string? newRoot = scope.Arguments.GetValue(_isResumed) ? null : move.TargetPath;
         bool isDeleting = false;
         try
         {
-            for (int attempt = 1; attempt <= MaxAttempts; attempt++)
+            for (int attempt = 1; ; attempt++)
             {
+                var check = new DeletionCheck(move.Source, move.SourcePath);
                 var tree = move.CreateReader((path, stat) => copied.Add(CopiedTree.VersionOf(path, stat)));
+                var copies = move.ReadAsync(tree, scope.CancellationToken).Select(copy =>
+                {
+                    string source = Paths.Rebase(copy.Path, move.TargetPath, move.SourcePath);
+                    copiedPaths.Add(source);
+                    check.Add(copy with { Path = source });
+                    return copy;
+                });
                 await new TreeUpdate(scope, move.Target, move.Losses, "The copy is incomplete.", newRoot)
-                    .WriteAsync(move.ReadAsync(tree, scope.CancellationToken), scope.CancellationToken);
+                    .WriteAsync(copies, scope.CancellationToken);
                 newRoot = null;
                 CheckLosses(scope, move);
+                await check.RunAsync(scope.CancellationToken);
                 scope.BeginWrites();
                 if (ofQuotas is not null)
                     await MoveQuotasAsync(ofQuotas, move.Losses, scope.CancellationToken);
                 CheckLosses(scope, move);
                 isDeleting = true;
                 if (await deletion.TryDeleteAsync(scope.CancellationToken))
-                    return deletion.Count;
+                    break;
+                if (attempt == MaxAttempts)
+                    throw new ToolException(ExitCode.ConditionFailed, $"other clients keep changing {move.SourcePath}");
             }
-            throw new ToolException(ExitCode.ConditionFailed, $"other clients keep changing {move.SourcePath}");
         }
         // If the new root exists, there is nothing to continue.
         catch (Exception exception) when (exception is not NodeExistsException)
@@ -119,6 +151,9 @@ internal sealed class MoveCommand
                 : $"{move.SourcePath} is complete and unchanged. The same command with --resume continues.");
             throw;
         }
+        if (deletion.Deleted.Count < copiedPaths.Count)
+            await CheckSurvivorsAsync(move, path => copiedPaths.Contains(path) && !deletion.Deleted.Contains(path), scope);
+        return deletion.Count;
     }
 
     private void CheckLosses(CommandScope scope, SubtreeCopy move)
