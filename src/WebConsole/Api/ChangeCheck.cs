@@ -3,7 +3,8 @@ namespace Coordination.WebConsole.Api;
 /// <summary>Rejects a change that asks for something which its operation would ignore, such as a condition or a dry run.</summary>
 internal static class ChangeCheck
 {
-    private static readonly string[] _conditionHeaders = ["If-Match", "If-None-Match", "If-Unmodified-Since", "Content-Range"];
+    private static readonly string[] _significantHeaders =
+        ["If-Match", "If-None-Match", "If-Unmodified-Since", "Content-Range", "Content-Encoding"];
 
     /// <exception cref="ConsoleException">The request has such a parameter, header or body.</exception>
     public static async Task RunAsync(ConsoleRequest request, ApiOperation operation)
@@ -18,7 +19,7 @@ internal static class ChangeCheck
             if (parameter.Type == "boolean" && values == "")
                 throw Rejection($"the parameter {parameter.Name} must be true or false");
         }
-        foreach (string header in _conditionHeaders)
+        foreach (string header in _significantHeaders)
         {
             if (http.Headers.ContainsKey(header) && Find(operation, header, isHeader: true) is null)
                 throw Rejection($"this operation does not support the header {header}");

@@ -31,15 +31,19 @@ internal static class ZnodeResource
         if (onlyCreates && (ifMatch is not null || json is { HasOwnCondition: true }))
             throw ChangeCheck.Rejection("If-None-Match: * only creates the znode, so it cannot have a version or a czxid");
         var client = await request.GetClientAsync();
+        var acl = new NewZnodeAcl(request, client);
         for (int attempt = 1; ; attempt++)
         {
             try
             {
                 if (onlyCreates || (condition is null && !await ExistsAsync(request, client)))
                 {
-                    await CreateAsync(request, data, CreateOptions.Persistent);
+                    await CreateAsync(request, data, CreateOptions.Persistent, acl);
                     return;
                 }
+                // A script sends this if its variable is not set. It can create an empty znode, but must erase no data.
+                if (json is null && request.Http.Request.HasJsonContentType())
+                    throw ChangeCheck.Rejection("the JSON body is missing. To remove the data, send {\"data\": \"\"}");
                 var stat = await request.Services.Audit.RecordAsync(
                     request, [(PlannedChange.SetData, request.Path)], () => SetAsync(request, client, data, condition ?? new()));
                 await WriteAsync(request, request.Path, new Znode(data, stat), Status200OK);
@@ -70,7 +74,8 @@ internal static class ZnodeResource
         _ = ZnodeCondition.OnlyCreates(request.Http.Request);
         if (json is { HasOwnCondition: true })
             throw ChangeCheck.Rejection("a POST only creates the znode, so it cannot have a version or a czxid. Use PUT");
-        await CreateAsync(request, data, isSequential ? CreateOptions.PersistentSequential : CreateOptions.Persistent);
+        var acl = new NewZnodeAcl(request, await request.GetClientAsync());
+        await CreateAsync(request, data, isSequential ? CreateOptions.PersistentSequential : CreateOptions.Persistent, acl);
     }
 
     public static async Task DeleteAsync(ConsoleRequest request)
@@ -109,11 +114,10 @@ internal static class ZnodeResource
         return ((SetDataResult)result).Stat;
     }
 
-    private static async Task CreateAsync(ConsoleRequest request, byte[] data, CreateOptions options)
+    private static async Task CreateAsync(ConsoleRequest request, byte[] data, CreateOptions options, NewZnodeAcl acl)
     {
         var client = await request.GetClientAsync();
         var parents = request.Flag("parents") ? await new ZnodePlans(request, client).FindMissingParentsAsync(request.Path) : [];
-        var acl = new NewZnodeAcl(request, client);
         var ofParents = parents.Count == 0 ? null : new CreateOptions { Acl = await acl.ForParentsAsync(parents[0]) };
         foreach (string parent in parents)
         {

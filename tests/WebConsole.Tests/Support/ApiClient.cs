@@ -69,7 +69,10 @@ public sealed class ApiClient(Uri url, string? user = null, string? password = n
                 new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
         }
         foreach (string[] header in headers.Select(static header => header.Split(": ", 2)))
-            request.Headers.TryAddWithoutValidation(header[0], header[1]);
+        {
+            if (!request.Headers.TryAddWithoutValidation(header[0], header[1]))
+                request.Content?.Headers.TryAddWithoutValidation(header[0], header[1]);
+        }
         return Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }
 
