@@ -1,5 +1,7 @@
+using Coordination.Client.Recipes;
 using Coordination.Inspection.Copying;
 using Coordination.Inspection.Restoring;
+using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Servers;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
@@ -10,6 +12,7 @@ namespace Coordination.WebConsole.Changing;
 internal sealed class RestorePlans(ConsoleRequest request, ICoordinationClient client)
 {
     private readonly List<string> _risks = [];
+    private string _consent = "Restore with access only for me";
 
     public async Task<ChangePlan> RestoreAsync(string change)
     {
@@ -24,7 +27,9 @@ internal sealed class RestorePlans(ConsoleRequest request, ICoordinationClient c
         var parents = await NewParents.PlanAsync(client, request.Path, null, request.Token, ZnodePlans.MaxNewParents);
         foreach (string parent in parents.Missing)
             earlier.Add(await ReadEarlierAsync(parent, entry) with { Data = Array.Empty<byte>() });
-        earlier.Add(await ReadEarlierAsync(request.Path, entry) with { Data = value.Data });
+        var restored = await ReadEarlierAsync(request.Path, entry) with { Data = value.Data };
+        // A znode whose earlier ACL is unknown is no copy, and is restored only for this user.
+        earlier.Add(restored.IsCopy ? await RespectLaterAclAsync(restored, entry, exists: present is not null) : restored);
         var undo = await UndoPlan.CreateAsync(client, earlier, keepsNew: true, request.Token);
         if (earlier.Gaps.All is [var gap, ..])
             throw new OperationException(gap.Kind, $"these znodes cannot be restored, because {gap.Reason}: {request.Path}");
@@ -40,13 +45,46 @@ internal sealed class RestorePlans(ConsoleRequest request, ICoordinationClient c
             Diff = DataDiff.OfStored((undo.Changes[^1].Before?.Data ?? default).Span, bytes, ZnodePlans.MaxDiffLines),
             Warnings = parents.Missing.Count == 0 ? [] : ["Its missing parents get their earlier ACLs, but no data."],
             Risks = _risks,
-            Consent = "Restore with access only for me",
+            Consent = _consent,
         };
     }
 
     // One transaction can create a znode and set its data, or delete it and create another.
     private static bool IsSameZnode(Stat present, HistoryEntry change) =>
         present.Czxid < change.Zxid || (present.Czxid == change.Zxid && change.Kind == ZnodeChangeKind.DataSet);
+
+    // Data that was public needs no protection of its own, so it must not open a znode that was protected later. Other data keeps
+    // the protection of its time, but only the user knows whether that locks a later application out.
+    private async Task<ZnodeContent> RespectLaterAclAsync(ZnodeContent restored, HistoryEntry change, bool exists)
+    {
+        var later = exists ? (await client.GetAclAsync(request.Path, request.Token)).Entries : await ReadLastAclAsync(change);
+        bool isHidden = later is null || later.Any(DerivedAcl.IsMasked);
+        if (later is [var only] && only == Acl.Open)
+            return restored;
+        if (restored.HasOpenAcl && !isHidden)
+            return restored with { Acl = later! };
+        if (restored.HasOpenAcl && exists)
+            return restored with { KeepsAcl = true };
+        if (later is not null && ZnodeContent.AreEqual(later, restored.Acl))
+            return restored;
+        string known = later is null ? "is hidden from you" : $"is [{string.Join("; ", later.Select(Display.Entry))}]";
+        _risks.Add($"{request.Path} gets the ACL of that value, but its latest ACL {known}. Its clients may lose their access.");
+        _consent = _risks.Count == 1 ? "Restore with the earlier ACL" : "Restore with these ACLs";
+        return restored;
+    }
+
+    // Returns the ACL that the znode had at its last deletion; null if that is unknown.
+    private async Task<IReadOnlyList<Acl>?> ReadLastAclAsync(HistoryEntry change)
+    {
+        var search = new HistorySearch(WithDescendants: false, Cursor: "", Max: 1) { Kinds = [ZnodeChangeKind.Deleted] };
+        var found = (await request.History.ReadAsync(request, search)).Changes;
+        // The search of one page can end before an old deletion.
+        var deletion = found is [var last] ? last : change.Kind == ZnodeChangeKind.Deleted ? change : null;
+        if (deletion is null)
+            return null;
+        var before = await request.History.ReadAccessAsync(request, request.Path, deletion.Zxid - 1);
+        return before.Znodes is [var znode] ? znode.Acl : null;
+    }
 
     private async Task<ZnodeContent> ReadEarlierAsync(string path, HistoryEntry change)
     {

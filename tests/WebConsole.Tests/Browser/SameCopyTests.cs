@@ -174,6 +174,62 @@ public sealed class SameCopyTests(SharedServers servers)
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restored_public_value_does_not_open_a_znode_that_was_protected_later(bool isCreatedAgain)
+    {
+        var console = await servers.GetAsync();
+        string path = $"{await console.CreateRootAsync()}/settings";
+        Acl[] acl = [new(Permissions.All, DigestOf("editor")), new(Permissions.Read, DigestOf("second"))];
+        await console.Client.CreateAsync(path, "old");
+        await console.Client.SetDataAsync(path, "changed");
+        if (!isCreatedAgain)
+            await console.Client.SetAclAsync(path, acl);
+        await console.Client.DeleteAsync(path);
+        if (isCreatedAgain)
+            await console.Client.CreateAsync(path, "new", new CreateOptions { Acl = acl });
+        await using var user = await Operator.OpenAsync(servers, console, Interface.Console);
+
+        (await user.RestoreAsync(path, operation: "setData")).Expect(true);
+
+        Assert.Equal("old", (await console.Client.GetDataAsync(path)).Text);
+        Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
+    }
+
+    [Fact]
+    public async Task Restore_needs_consent_to_replace_the_protection_of_a_later_znode()
+    {
+        var console = await servers.GetAsync();
+        string path = $"{await console.CreateRootAsync()}/secret";
+        Acl[] acl = [new(Permissions.All, DigestOf("editor")), new(Permissions.Read, DigestOf("second"))];
+        await console.Client.CreateAsync(path, "old", new CreateOptions { Acl = acl[..1] });
+        await console.Client.DeleteAsync(path);
+        await console.Client.CreateAsync(path, "new", new CreateOptions { Acl = acl });
+        await using var user = await Operator.OpenAsync(servers, console, Interface.Console);
+
+        (await user.RestoreAsync(path)).Expect(false, "may lose their access");
+
+        Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
+    }
+
+    [Theory]
+    [MemberData(nameof(Everywhere))]
+    public async Task Move_deletes_nothing_if_an_ACL_forbids_one_deletion(Interface kind, ServerKind server)
+    {
+        var console = await servers.GetAsync(server);
+        string root = await console.CreateRootAsync();
+        await console.Client.EnsurePathAsync($"{root}/a/free");
+        await console.Client.EnsurePathAsync($"{root}/a/locked/child");
+        Acl[] acl = [new(Permissions.Read | Permissions.Create | Permissions.Admin, Acl.Open.Identity)];
+        await console.Client.SetAclAsync($"{root}/a/locked", acl);
+        await using var user = await Operator.OpenAsync(servers, console, kind);
+
+        (await user.MoveAsync($"{root}/a", $"{root}/b", acceptsLoss: server == ServerKind.ZooKeeper)).Expect(false, "locked");
+
+        Assert.Equal(3, await console.Client.CountDescendantsAsync($"{root}/a"));
+    }
+
+    [Theory]
     [MemberData(nameof(Both))]
     public async Task Restored_element_of_a_queue_keeps_its_id(Interface kind)
     {

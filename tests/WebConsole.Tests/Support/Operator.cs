@@ -36,14 +36,14 @@ public sealed class Operator(ConsoleUnderTest console, Tab? tab) : IAsyncDisposa
         ? RunAsync(["mv", source, target, .. acceptsLoss ? ["--accept-loss"] : Array.Empty<string>()])
         : SendAsync("Rename", source, target, acceptsLoss);
 
-    /// <summary>Reverses the latest deletion of a znode.</summary>
-    public async Task<Outcome> RestoreAsync(string path)
+    /// <summary>Reverses the latest change of one kind.</summary>
+    public async Task<Outcome> RestoreAsync(string path, string operation = "delete")
     {
         using var api = console.Api("super");
-        var changes = (await api.GetAsync($"history{path}?operation=delete")).Expect(200).Json["changes"]!;
+        var changes = (await api.GetAsync($"history{path}?operation={operation}")).Expect(200).Json["changes"]!;
         if (tab is null)
             return await RunAsync("undo", path, "--before", (string)changes[0]!["zxid"]!, "--yes");
-        await tab.GoAsync($"/history{path}?only=true&operation=delete");
+        await tab.GoAsync($"/history{path}?only=true&operation={operation}");
         await tab.FollowAsync("Restore previous value");
         return await ConfirmAsync("Restore", accepts: false);
     }
