@@ -16,6 +16,8 @@ internal static class PostgresFailures
         // Npgsql's message says only that the TLS handshake has failed.
         NpgsqlException { InnerException: AuthenticationException or CryptographicException or FileNotFoundException } =>
             $"{failure.Message}: {failure.InnerException.Message}".ReplaceLineEndings(" "),
+        NpgsqlException { InnerException: TimeoutException } =>
+            $"{failure.Message}: no response in time. The server is unreachable or slow, or waits for a synchronous standby",
         _ => failure.Message.ReplaceLineEndings(" "),
     };
 
@@ -67,6 +69,7 @@ internal static class PostgresFailures
             $": max_connections and each CONNECTION LIMIT must allow {PostgresConnections.Max} connections for each silo",
         PostgresErrorCodes.ReadOnlySqlTransaction =>
             ": the server is a standby, or default_transaction_read_only is on for the server, the database or the role",
+        PostgresErrorCodes.LockNotAvailable => ": another session holds the lock, for example while it waits for a standby",
         _ => "",
     };
 
