@@ -8,6 +8,7 @@ using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Switching;
+using Coordination.Server;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Memory;
@@ -83,6 +84,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     // They also run after an incomplete start.
     private Stage[] StopStages =>
     [
+        ("record the zxids that the log has lost", _ => RecordLossAsync()),
         ("delete the file of the local superuser", Do(() => _app?.Services.GetService<LocalSuperuser>()?.Dispose())),
         ("announce the stop", With<IServiceProvider>((services, token) => Do(() => mode.BeginStop(services))(token))),
         ("begin the last change file", Do(() => _app?.Services.GetService<ContinuousBackup>()?.BeginStop())),
@@ -148,6 +150,11 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
 
     private Func<CancellationToken, Task> With<T>(Func<T, CancellationToken, Task> run)
         where T : notnull => token => _app is null ? Task.CompletedTask : run(Get<T>(), token);
+
+    // The short grace after a failure is for the other stages. A silo is also declared dead if a failover has lost its row.
+    private Task RecordLossAsync() => _failure?.InnerException is LogHistoryChangedException or SiloDeclaredDeadException
+        ? Within(2, With<Replica>(mode.RecordLossAsync))(CancellationToken.None)
+        : Task.CompletedTask;
 
     private async Task StopOrleansAsync(OrleansSupervisor orleans, CancellationToken token)
     {

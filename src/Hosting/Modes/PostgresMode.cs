@@ -101,6 +101,9 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     // gone.
     public override bool ExitsAtOnce(Exception failure) => failure is SiloIsolatedException;
 
+    public override Task RecordLossAsync(Replica replica, CancellationToken cancellationToken) =>
+        _database.SkipAboveAsync(replica.LastZxid, cancellationToken).WaitAsync(cancellationToken);
+
     public override void BeginStop(IServiceProvider services) => services.GetService<GrainEndpoint>()?.Leave();
 
     // The other silos then take over its sessions before its lease expires.

@@ -2,6 +2,7 @@ using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
 using Coordination.Hosting.Switching;
+using Coordination.Server;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 using Coordination.ZooKeeperFrontend.Serving;
@@ -112,6 +113,9 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
 
     /// <summary>Whether the program should end after a failure without waiting for the stop.</summary>
     public virtual bool ExitsAtOnce(Exception failure) => false;
+
+    /// <summary>Called before the stop if the log may have lost rows that the silo has applied.</summary>
+    public virtual Task RecordLossAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Called first when the silo stops, while it still serves.</summary>
     public virtual void BeginStop(IServiceProvider services)

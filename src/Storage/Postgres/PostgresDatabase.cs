@@ -174,6 +174,17 @@ internal sealed class PostgresDatabase : IDataStore
     public ValueTask<bool> StoreTimeAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         "cannot store the time", connection => ServerAdoption.StoreTimeAsync(connection, cancellationToken), cancellationToken);
 
+    /// <inheritdoc cref="ServerAdoption.SkipAbove" path="/summary"/>
+    /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
+    public async Task SkipAboveAsync(long applied, CancellationToken cancellationToken) => await _connections.Pool.RunAsync(
+        "cannot skip the lost zxids",
+        async connection =>
+        {
+            await Task.Run(() => ServerAdoption.SkipAbove(connection, applied), CancellationToken.None);
+            return true;
+        },
+        cancellationToken);
+
     /// <inheritdoc cref="ColumnCompression.TryEnableAsync"/>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public ValueTask<bool> TryEnableCompressionAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(

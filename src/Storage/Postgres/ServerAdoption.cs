@@ -95,14 +95,33 @@ internal sealed class ServerAdoption(CancellationToken closing)
             if (TryMark(connection))
                 return;
             var state = ReadState(connection);
-            long timeline = PostgresTimeline.ReadAsync(connection, blocks: true).GetAwaiter().GetResult() ?? state.Timeline;
-            bool hasOtherTimeline = state.Timeline != UnknownTimeline && state.Timeline != timeline;
-            if (state.Server.Length == 0 && !hasOtherTimeline)
+            long timeline = ReadTimeline(connection, state);
+            if (state.Server.Length == 0 && !state.DiffersFrom(timeline))
                 StoreFirst(connection, state, timeline);
             else if (PauseUnlessAdopted(connection, state))
-                TrySkip(connection, state, timeline, hasOtherTimeline);
+                TrySkip(connection, state, timeline, ReadLastRow(connection), applied: 0);
         }
         throw new NpgsqlException("cannot skip epochs on the new server, because other silos keep appending");
+    }
+
+    /// <summary>Skips above the zxids that a silo has applied, if the ordinary skip may stay below them.</summary>
+    /// <remarks>The ordinary skip orders two successors of one state. But a standby that was far behind skips many epochs, and a
+    /// more current standby that is promoted soon afterwards skips few. Only the silos that have used the first standby know its
+    /// zxids, and they exit when they meet the second. So each of them stores that knowledge before it exits.</remarks>
+    /// <param name="connection">A connection without a transaction.</param>
+    /// <param name="applied">The last zxid that the silo has applied.</param>
+    /// <exception cref="NpgsqlException">The database is unavailable.</exception>
+    public static void SkipAbove(NpgsqlConnection connection, long applied)
+    {
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var state = ReadState(connection);
+            var last = ReadLastRow(connection);
+            bool isSkipAhead = state.Server != state.Present && Zxid.EpochOf(applied) == Zxid.EpochOf(last.Tail.LastZxid);
+            if (applied <= last.Tail.LastZxid || isSkipAhead)
+                return;
+            TrySkip(connection, state, ReadTimeline(connection, state), last, applied);
+        }
     }
 
     private static bool TryMark(NpgsqlConnection connection)
@@ -124,19 +143,23 @@ internal sealed class ServerAdoption(CancellationToken closing)
             reader.GetBoolean(4));
     }
 
+    private static long ReadTimeline(NpgsqlConnection connection, StoredState state) =>
+        PostgresTimeline.ReadAsync(connection, blocks: true).GetAwaiter().GetResult() ?? state.Timeline;
+
     private static void StoreFirst(NpgsqlConnection connection, StoredState state, long timeline)
     {
         using var command = CreateUpdate(connection, StoreFirstText, state, timeline, DateTimeOffset.UtcNow);
         command.ExecuteNonQuery();
     }
 
-    private static void TrySkip(NpgsqlConnection connection, StoredState state, long timeline, bool hasOtherTimeline)
+    private static void TrySkip(
+        NpgsqlConnection connection, StoredState state, long timeline, (LogTail Tail, DateTimeOffset? Written) last, long applied)
     {
-        var (tail, written) = ReadLastRow(connection);
+        var (tail, written) = last;
         var now = DateTimeOffset.UtcNow;
-        long epoch = (long)Zxid.EpochOf(tail.LastZxid) + EpochSkip.Count(state.ServedAt, written, now);
+        long epoch = (long)Zxid.EpochOf(Math.Max(tail.LastZxid, applied)) + EpochSkip.Count(state.ServedAt, written, now);
         // Silos of 0.7.0 store no server. They may have skipped in the lost rows, and they ignore a smaller gap.
-        if (hasOtherTimeline && (state.HasSiloWithoutSmallGaps || state.Server.Length == 0))
+        if (state.DiffersFrom(timeline) && (state.HasSiloWithoutSmallGaps || state.Server.Length == 0))
             epoch += EpochSkip.CountForTimelines(state.Timeline, timeline);
         if (epoch >= int.MaxValue)
             throw new NpgsqlException($"no epoch is left after zxid 0x{tail.LastZxid:x}. Check the clock of this machine");
@@ -212,7 +235,10 @@ internal sealed class ServerAdoption(CancellationToken closing)
 
     // The server is empty until a silo stores it.
     private sealed record StoredState(
-        string Server, string Present, long Timeline, DateTimeOffset? ServedAt, bool HasSiloWithoutSmallGaps);
+        string Server, string Present, long Timeline, DateTimeOffset? ServedAt, bool HasSiloWithoutSmallGaps)
+    {
+        public bool DiffersFrom(long timeline) => Timeline != UnknownTimeline && Timeline != timeline;
+    }
 
     private sealed record Meeting(string Server, long Began);
 }

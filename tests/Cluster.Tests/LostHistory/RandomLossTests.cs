@@ -33,17 +33,7 @@ public sealed class RandomLossTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData(2)]
     public async Task Fencing_tokens_rise_and_holders_of_lost_locks_expire(int seed)
     {
-        _random = new Random(seed);
-        var options = ClusterOptions.Default with
-        {
-            UsesDefaults = false,
-            Silos = 2,
-            ForwardsWrites = true,
-            ConnectionString = (_, _) => $"Host={_address.EndPoint};Username=tenant;Database=postgres",
-            Arguments = static _ => ["--max-session-timeout", "600000"],
-        };
-        // The cluster disposes of this server, which no silo uses.
-        await using var cluster = _cluster = await PostgresCluster.StartAsync(options, await PostgresServer.StartAsync());
+        await using var cluster = await StartClusterAsync(seed);
         await using var supervisor = new Supervisor(cluster);
         Func<Task>[] steps = [RestartAsync, SwitchOverAsync, PromoteLaggingStandbysAsync, RestoreDumpAsync, RestoreCopyAsync];
         _random.Shuffle(steps);
@@ -56,6 +46,50 @@ public sealed class RandomLossTests(ITestOutputHelper output) : IAsyncLifetime
 
         await using var last = await ConnectAsync(s_patient);
         await LockAsync(last);
+    }
+
+    [Fact]
+    public async Task Fencing_tokens_rise_if_a_more_current_standby_is_promoted_second()
+    {
+        await using var cluster = await StartClusterAsync(seed: 1);
+        await using var supervisor = new Supervisor(cluster);
+        await using var opened = await ConnectAsync(s_patient);
+        var (lagging, current) = (await StartStandbyAsync(), await StartStandbyAsync());
+        await lagging.CatchUpWithAsync(_primary);
+        await lagging.StopFollowingAsync();
+        // Longer than the time between the two promotions, so the first one skips more epochs.
+        await Task.Delay(TimeSpan.FromSeconds(30));
+        await using var writer = await ConnectAsync(s_patient);
+        await current.CatchUpWithAsync(_primary);
+        await _primary.KillAsync();
+        await lagging.PromoteAsync();
+        await MoveToAsync(lagging);
+        await using var holder = await ConnectAsync(AttachmentOf(opened));
+        await LockAsync(holder);
+
+        await _primary.KillAsync();
+        await current.PromoteAsync();
+        await MoveToAsync(current);
+
+        await Assert.ThrowsAsync<SessionExpiredException>(() => ConnectAsync(AttachmentOf(holder)));
+        await using var next = await ConnectAsync(s_patient);
+        await LockAsync(next);
+    }
+
+    private async Task<PostgresCluster> StartClusterAsync(int seed)
+    {
+        _random = new Random(seed);
+        var options = ClusterOptions.Default with
+        {
+            UsesDefaults = false,
+            Silos = 2,
+            ForwardsWrites = true,
+            ConnectionString = (_, _) => $"Host={_address.EndPoint};Username=tenant;Database=postgres",
+            Arguments = static _ => ["--max-session-timeout", "600000"],
+        };
+        // The cluster disposes of this server, which no silo uses.
+        _cluster = await PostgresCluster.StartAsync(options, await PostgresServer.StartAsync());
+        return _cluster;
     }
 
     private Task RestartAsync() => ExpectNoLossAsync(async () =>
