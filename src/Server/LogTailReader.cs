@@ -90,7 +90,7 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     private void RequestCatchUp(long zxid)
     {
         if (log.IsShared && replica.LastZxid < zxid)
-            pipeline.Batches.RequestCatchUp(zxid);
+            pipeline.CatchUp.Add(zxid);
     }
 
     /// <param name="Number">Counts the reads of the tail in the order in which they began.</param>

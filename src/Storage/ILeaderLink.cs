@@ -1,17 +1,30 @@
 namespace Coordination.Storage;
 
-/// <summary>Connects a silo to the only one that validates writes: that of the ensemble's leader, or of the log grain.</summary>
-/// <remarks>One thread calls it. No call waits for another server or for a flush.</remarks>
-internal interface ILeaderLink
+/// <summary>What a silo needs to send its requests to the only silo that validates writes.</summary>
+internal interface IRequestLink
 {
     /// <summary>A silo forwards no further request while this many bytes are sent and undecided.</summary>
     const int MaxUndecidedBytes = 4 << 20;
 
+    /// <summary>Sends requests to the writer of a term, without waiting. They may get lost.</summary>
+    void Forward(long term, byte[] requests);
+}
+
+/// <summary>What the silo that validates all writes needs to append their rows.</summary>
+internal interface IAppendLink
+{
+    /// <summary>Appends a row without waiting. The row is committed later or never. Its body must not change afterwards.</summary>
+    /// <returns>False if the log does not end with <paramref name="previous"/>, or accepts no row now.</returns>
+    bool TryAppend(LogRow row, LogTail previous);
+}
+
+/// <summary>Connects a silo of an ensemble to the leader. It has both halves, because an election can make any server the leader.
+/// </summary>
+/// <remarks>One thread calls it. No call waits for another server or for a flush.</remarks>
+internal interface ILeaderLink : IRequestLink, IAppendLink
+{
     /// <summary>How long callers wait while no request of the silo is decided. An election takes a fraction of it.</summary>
     TimeSpan RequestTimeout { get; }
-
-    /// <summary>The id of the term, which each row must have; null if the epoch of a row is its term.</summary>
-    Guid? RowMark => null;
 
     /// <summary>Declares that this silo runs, so that its server can stay the leader.</summary>
     /// <param name="wake">Called when <see cref="Poll"/> has something new. It must not block.</param>
@@ -26,19 +39,12 @@ internal interface ILeaderLink
     /// <exception cref="LogCorruptException">The server has left its ensemble.</exception>
     PollResult Poll(LogTail applied);
 
-    /// <summary>Sends requests to the leader of a term. They may get lost.</summary>
-    void Forward(long term, byte[] requests);
-
     /// <summary>For the leader: the number of each silo's first request that no row of this term decides.</summary>
     Dictionary<Guid, long> ReadNextNumbers();
 
     /// <summary>For the leader: whether a row that is not full should be appended now. If not, the silo is woken when it
     /// should.</summary>
     bool IsRowDue();
-
-    /// <summary>For the leader: appends a row, which is committed later or never. The body must not change afterwards.</summary>
-    /// <returns>False if the log does not end with <paramref name="previous"/>, or accepts no row now.</returns>
-    bool TryAppend(LogRow row, LogTail previous);
 }
 
 /// <param name="Committed">The next committed rows.</param>
@@ -60,5 +66,5 @@ internal readonly record struct LeaderRoute(long Term, long Connection);
 
 /// <param name="Term">The term in which this server leads.</param>
 /// <param name="Tail">The last row of its log, which may not be committed.</param>
-/// <param name="Forwarded">The messages of <see cref="ILeaderLink.Forward"/> for this term, in the order of arrival.</param>
+/// <param name="Forwarded">The messages of <see cref="IRequestLink.Forward"/> for this term, in the order of arrival.</param>
 internal readonly record struct LeaderNews(long Term, LogTail Tail, IReadOnlyList<byte[]> Forwarded);

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Text;
 using Coordination.Grains;
+using Coordination.Grains.LogAccess;
 using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
@@ -16,6 +19,7 @@ namespace Coordination.ZooKeeperFrontend.Tests;
 [Trait("Length", "long")]
 public sealed class LogGrainPlacementTests
 {
+    private readonly ConcurrentQueue<Call> _calls = [];
     private readonly int _observerPort = FreePort.Take();
     private readonly int _clientPort = FreePort.Take();
     private readonly int _observerClientPort = FreePort.Take();
@@ -37,6 +41,33 @@ public sealed class LogGrainPlacementTests
             && participant.Services.GetRequiredService<TermDriver>().IsWriter);
     }
 
+    [Fact]
+    public async Task Forwarded_sequential_create_passes_the_sequencer_grain_and_its_row_the_log_grain()
+    {
+        await using var database = await PostgresServer.StartAsync();
+        await using var follower = await StartAsync(database, "observer", _observerPort, _observerClientPort);
+        await using var writer = await StartAsync(database, "participant", FreePort.Take(), _clientPort);
+        await using var own = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _clientPort));
+        await using var other = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _observerClientPort));
+        var sealer = writer.Services.GetRequiredService<MessageSealer>();
+
+        // The first writes take turns, and the first ones of a term pass the log grain.
+        await Wait.UntilAsync(async () =>
+        {
+            Assert.True((await own.SetDataAsync("/", [1])).IsOk);
+            string prefix = $"/{Guid.NewGuid():N}-";
+            Assert.True((await other.CreateAsync(prefix, [], CreateMode.PersistentSequential)).IsOk);
+            return _calls.Any(call => call.Grain == WriteSequencerGrain.TypeName && Contains(call.Message, prefix))
+                && _calls.Any(call => call.Grain == "log" && Contains(call.Reply, $"{prefix}0000"));
+        });
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => writer.Orleans.GetRequiredService<IGrainFactory>()
+            .GetGrain<IWriteSequencerGrain>(SiloAddress.New(IPAddress.Loopback, 1, 1).ToParsableString()).KeepAliveAsync());
+
+        bool Contains(byte[]? message, string text) =>
+            sealer.Open(message, out _).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0;
+    }
+
     private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort, int clientPort)
     {
         string[] arguments =
@@ -48,9 +79,24 @@ public sealed class LogGrainPlacementTests
         var setup = new SiloSetup(SiloOptionsReader.Read(values))
         {
             ConfigureOrleans = services =>
-                services.AddPlacementDirector<ResourceOptimizedPlacement>(_ => new Director(_observerPort)),
+            {
+                services.AddPlacementDirector<ResourceOptimizedPlacement>(_ => new Director(_observerPort));
+                services.AddSingleton<IIncomingGrainCallFilter>(new CallRecorder(_calls));
+            },
         };
         return Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
+    }
+
+    private sealed record Call(string Grain, byte[] Message, byte[]? Reply);
+
+    private sealed class CallRecorder(ConcurrentQueue<Call> calls) : IIncomingGrainCallFilter
+    {
+        public async Task Invoke(IIncomingGrainCallContext context)
+        {
+            await context.Invoke();
+            if (context.Request.GetArgumentCount() == 1 && context.Request.GetArgument(0) is byte[] message)
+                calls.Enqueue(new Call(context.TargetId.Type.ToString()!, message, context.Result as byte[]));
+        }
     }
 
     private sealed class Director(int preferredPort) : IPlacementDirector

@@ -53,7 +53,7 @@ internal sealed class ForwardedInbox(RaftDriver raft, Contacts contacts)
     /// <inheritdoc cref="ILeaderLink.ReadNextNumbers"/>
     public Dictionary<Guid, long> ReadNextNumbers() => new(_nextNumbers);
 
-    /// <inheritdoc cref="ILeaderLink.TryAppend"/>
+    /// <inheritdoc cref="IAppendLink.TryAppend"/>
     public bool TryAppend(LogRow row, LogTail previous)
     {
         if (raft.Propose(RowEntry.IdOf(previous), new RowEntry(row)) != ProposalResult.Accepted)

@@ -51,7 +51,7 @@ internal sealed partial class Member
             _leader is null ? null : new LeaderNews(_leader.Term, Log.Tail, _leader.Writer.TakeRequests()), _raft.IsInTransit);
     }
 
-    /// <inheritdoc cref="ILeaderLink.Forward"/>
+    /// <inheritdoc cref="IRequestLink.Forward"/>
     public void Forward(long term, byte[] requests)
     {
         if (term != Node.Term || Node.Leader == MemberId.None)
@@ -66,7 +66,7 @@ internal sealed partial class Member
     /// <inheritdoc cref="ILeaderLink.IsRowDue"/>
     public bool IsRowDue() => !(_isRowWaiting = !CanTakeRow);
 
-    /// <inheritdoc cref="ILeaderLink.TryAppend"/>
+    /// <inheritdoc cref="IAppendLink.TryAppend"/>
     public bool TryAppend(LogRow row, LogTail previous)
     {
         bool isAccepted = _leader?.Writer.TryAppend(row, previous) ?? false;

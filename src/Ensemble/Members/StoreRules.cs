@@ -7,7 +7,7 @@ namespace Coordination.Ensemble.Members;
 internal class StoreRules
 {
     // The requests of a silo can be there several times, because it repeats them.
-    private const int MaxBytesPerMember = 4 * ILeaderLink.MaxUndecidedBytes;
+    private const int MaxBytesPerMember = 4 * IRequestLink.MaxUndecidedBytes;
     private const int MaxRowsBehind = 256;
 
     /// <summary>A leader whose silo cannot write hands over, because no other silo can write instead: at once while the silo loads,

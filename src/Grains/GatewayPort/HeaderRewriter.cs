@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Text;
 using Orleans.Runtime;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Codecs;
@@ -50,7 +51,11 @@ internal sealed class HeaderRewriter(SiloAddress gateway, string origin, Action<
         SetSender(CallingClient.NameOf(TakeId(ref rest)));
 
         var fromTarget = rest;
-        bool isForSystem = TakeId(ref rest).StartsWith("sys.svc."u8);
+        var targetType = TakeId(ref rest);
+        // The filter of calls would reject the message only in a turn of the grain, so a flood could delay all writes.
+        if (Ascii.Equals(targetType, WriteSequencerGrain.TypeName))
+            throw new InvalidDataException("an Orleans client calls the sequencer of the writes");
+        bool isForSystem = targetType.StartsWith("sys.svc."u8);
         if (isForSystem)
             TakeId(ref rest);
         var target = fromTarget[..^rest.Length];

@@ -9,7 +9,7 @@ namespace Coordination.Grains;
 [Alias("Coordination.LogWriter")]
 internal interface ILogWriterGrain : IGrainWithIntegerKey
 {
-    /// <inheritdoc cref="Server.LogGrain.GrainEndpoint.AnswerAsync"/>
+    /// <inheritdoc cref="Server.LogGrain.LogGrainEndpoint.AnswerAsync"/>
     [AlwaysInterleave]
     [Alias("Answer")]
     Task<byte[]?> AnswerAsync([Immutable] byte[] message);

@@ -1,10 +1,12 @@
 using Coordination.Grains.GatewayPort;
+using Coordination.Grains.LogAccess;
 using Coordination.Grains.Memory;
 using Coordination.Grains.Sessions;
 using Coordination.Grains.Subscriptions;
 using Coordination.Grains.Znodes;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
+using Orleans.Hosting;
 using Orleans.Storage;
 
 namespace Coordination.Grains.Setup;
@@ -15,11 +17,12 @@ internal static class GrainServices
     public static IServiceCollection AddGrains(this IServiceCollection services)
     {
         ClientNameCheck.Install(services);
+        services.AddPlacementDirector<NamedSiloPlacement, NamedSiloDirector>();
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()
             .AddSingleton<AbandonedRecords>().AddSingleton<GatewayList>().AddSingleton<ResponseWindows>()
-            .AddSingleton<ActivationMemory>().AddSingleton<SessionCallRoom>()
+            .AddSingleton<ActivationMemory>().AddSingleton<SessionCallRoom>().AddSingleton<TermGrains>()
             .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 

@@ -31,8 +31,9 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override bool UsesLogGrain => Options[KnownOptions.ForwardWrites];
 
-    public override Type[] ServicesForOrleans =>
-        UsesLogGrain ? [.. SharedLog.ServicesForOrleans, typeof(GrainEndpoint), typeof(TermDriver)] : SharedLog.ServicesForOrleans;
+    public override Type[] ServicesForOrleans => UsesLogGrain
+        ? [.. SharedLog.ServicesForOrleans, typeof(LogGrainEndpoint), typeof(SequencerEndpoint), typeof(TermDriver)]
+        : SharedLog.ServicesForOrleans;
 
     protected override ImportTarget ImportTarget => new(
         token => PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(Options.Cluster), token), OpenStoreAsync,
@@ -104,7 +105,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override Task RecordLossAsync(Replica replica, CancellationToken cancellationToken) =>
         _database.SkipAboveAsync(replica.LastZxid, cancellationToken).WaitAsync(cancellationToken);
 
-    public override void BeginStop(IServiceProvider services) => services.GetService<GrainEndpoint>()?.Leave();
+    public override void BeginStop(IServiceProvider services) => services.GetService<LogGrainEndpoint>()?.Leave();
 
     // The other silos then take over its sessions before its lease expires.
     public override Task LeaveAsync(IServiceProvider services, CancellationToken cancellationToken) =>

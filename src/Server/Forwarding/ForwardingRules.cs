@@ -35,7 +35,7 @@ internal class ForwardingRules
 
     /// <summary>A silo limits what is sent and undecided. That is the leader's memory for this silo, and what the requests of
     /// other silos and a heartbeat response can wait behind.</summary>
-    public virtual bool CanSend(int requests, long bytes) => requests < MaxSentRequests && bytes < ILeaderLink.MaxUndecidedBytes;
+    public virtual bool CanSend(int requests, long bytes) => requests < MaxSentRequests && bytes < IRequestLink.MaxUndecidedBytes;
 
     /// <summary>Rows decide rejected requests, too. A silo could otherwise not tell a rejected request from a lost one. It would
     /// forward it to the next leader, where it could succeed after a later request of its connection. The row is all

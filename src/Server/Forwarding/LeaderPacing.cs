@@ -5,8 +5,7 @@ namespace Coordination.Server.Forwarding;
 
 /// <summary>Applies <see cref="CommitPacing"/> to an ensemble: the open row waits until the clients of the last row have written
 /// again. The leader's disk is free before that row is committed, so the wait can begin before they are answered.</summary>
-/// <remarks>It counts requests, whatever their sessions. So writes that follow each other one at a time never wait. Neither does
-/// the log grain wait here: its link reports no commits, and paces the requests before they are validated.</remarks>
+/// <remarks>It counts requests, whatever their sessions. So writes that follow each other one at a time never wait.</remarks>
 internal sealed class LeaderPacing(TimeProvider time)
 {
     /// <summary>More requests gain by two rows in flight: the servers process one while they flush the other.</summary>

@@ -4,7 +4,7 @@ namespace Coordination.Server.Forwarding;
 
 /// <summary>The undecided requests of this silo. It numbers them, and sends them to the leader without waiting for
 /// responses.</summary>
-internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules rules)
+internal sealed class RequestStream(Guid silo, IRequestLink link, ForwardingRules rules)
 {
     private const int MaxMessageBytes = 64 << 10;
     // Every later write of the ensemble waits behind the large requests that are sent, and the pings of its client wait behind it.

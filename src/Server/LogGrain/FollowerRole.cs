@@ -1,17 +1,15 @@
-using System.Diagnostics;
 using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
-using Coordination.Storage;
 
 namespace Coordination.Server.LogGrain;
 
-/// <summary>A silo during the term of another silo. It sends its requests to the log grain, and applies the rows that its polls
-/// receive.</summary>
+/// <summary>A silo during the term of another silo. It sends its requests to the sequencer grain, and applies the rows that
+/// its polls receive from the log grain.</summary>
 /// <remarks>A row that decides its requests arrives early, when the writer begins to append it. The silo then waits for the commit
 /// in the database. So a write takes three legs: to the writer, to the database, and back to this silo.</remarks>
 internal sealed class FollowerRole(
     Guid id, RequestSender sender, RowPoller poller, EarlyRows early, CommitQuestions questions, RowCommitter committer,
-    Replica replica, BatchQueue batches, TermTimes times, DecisionWait decisionWait, TimeProvider time) : TermRole(id)
+    Replica replica, CatchUpRequests catchUp, TermTimes times, DecisionWait decisionWait, TimeProvider time) : TermRole(id)
 {
     // While the silo has early rows and no question for them, as when a large append needs long to reach the database. The writer
     // does not send these rows again. Waiting for the regular read of the tail would add up to 150 ms, so that an append of 200 ms
@@ -22,8 +20,6 @@ internal sealed class FollowerRole(
     private bool _hasNoQuestion;
 
     public override void Forward(long term, byte[] requests) => sender.Send(Term, requests);
-
-    public override bool TryAppend(LogRow row, LogTail previous) => throw new UnreachableException();
 
     public override void Advance(Forwarder forwarder, CatchUpRequest known)
     {
@@ -51,7 +47,9 @@ internal sealed class FollowerRole(
         static TimeSpan Shorter(TimeSpan one, TimeSpan? other) => other < one ? other.Value : one;
     }
 
-    public override void Stalled(TimeSpan stall)
+    /// <summary>Called in each step that has decided no request of this silo.</summary>
+    /// <param name="stall">For how long requests have waited.</param>
+    public void Stalled(TimeSpan stall)
     {
         if (!times.TryProbe(stall))
             return;
@@ -60,9 +58,7 @@ internal sealed class FollowerRole(
     }
 
     // A sync can wait for the missing rows. The early rows are dropped with this object.
-    public override void Close() => batches.RequestCatchUp(_missing.Last);
-
-    protected override LeaderNews? TakeRequests(LogTail applied) => null;
+    public override void Close() => catchUp.Add(_missing.Last);
 
     private void TakeAnswer(Forwarder forwarder)
     {

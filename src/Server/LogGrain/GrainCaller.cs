@@ -1,11 +1,11 @@
 namespace Coordination.Server.LogGrain;
 
-/// <summary>Delivers a message to <see cref="GrainEndpoint.AnswerAsync"/> on the silo of the log grain.</summary>
+/// <summary>Delivers a message to the <see cref="LogGrainEndpoint"/> or the <see cref="SequencerEndpoint"/> of a silo.</summary>
 /// <remarks>A call can fail with any exception, get lost, arrive twice, or overtake others.</remarks>
-internal delegate Task<byte[]?> LogGrainCall(byte[] message);
+internal delegate Task<byte[]?> GrainCall(byte[] message);
 
 /// <summary>Seals the calls of the <see cref="RequestSender"/> and the <see cref="RowPoller"/>, and opens their replies.</summary>
-internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, TimeProvider time)
+internal sealed class GrainCaller(GrainCall call, MessageSealer sealer, TimeProvider time)
 {
     private static readonly TimeSpan _callTimeout = RowFeeds.MaxWait + TimeSpan.FromSeconds(2);
 

@@ -19,7 +19,7 @@ internal enum ReplyKind : byte
     Early = 2,
 }
 
-/// <summary>The content of a response of the log grain.</summary>
+/// <summary>The content of a response of the log grain or of the sequencer grain.</summary>
 /// <param name="Call">The message that it answers, so that it cannot be passed off as the response to another.</param>
 internal sealed record GrainReply(MessageId Call, ReplyKind Kind, IReadOnlyList<LogRow> Rows)
 {
@@ -42,6 +42,13 @@ internal sealed record GrainReply(MessageId Call, ReplyKind Kind, IReadOnlyList<
             rows.Add(new LogRow(position, firstZxid, lastZxid, content.AsMemory(body.Position - length, length), checksum));
         }
         return new GrainReply(call, kind, rows);
+    }
+
+    public byte[] Seal(MessageSealer sealer)
+    {
+        using var buffer = new JuteBuffer(256 + Rows.Sum(static row => row.Body.Length + 64));
+        Write(buffer);
+        return sealer.Seal(MessageKind.Reply, buffer.WrittenSpan, out _);
     }
 
     public void Write(JuteBuffer buffer)

@@ -10,10 +10,10 @@ internal enum MessageKind : byte
     /// <summary>Asks the log grain for the next committed rows.</summary>
     Poll = 1,
 
-    /// <summary>Forwards writes to the log grain.</summary>
+    /// <summary>Forwards writes to the sequencer.</summary>
     Requests = 2,
 
-    /// <summary>The response of the log grain to either.</summary>
+    /// <summary>The response to either.</summary>
     Reply = 3,
 }
 

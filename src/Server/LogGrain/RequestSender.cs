@@ -1,8 +1,8 @@
 namespace Coordination.Server.LogGrain;
 
-/// <summary>Sends a silo's requests to the log grain. A reply only says whether the writer has taken them. Their outcomes are in
-/// the rows that the <see cref="RowPoller"/> receives.</summary>
-internal sealed class RequestSender(GrainCaller caller, TimeProvider time)
+/// <summary>Sends a silo's requests to the sequencer grain. A reply only says whether the writer has taken them. Their outcomes
+/// are in the rows that the <see cref="RowPoller"/> receives.</summary>
+internal sealed class RequestSender(GrainCaller logGrain, SequencerFinder sequencers, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private Guid _refusedTerm;
@@ -22,12 +22,12 @@ internal sealed class RequestSender(GrainCaller caller, TimeProvider time)
     }
 
     /// <param name="requests">A <see cref="Forwarding.ForwardMessage"/>.</param>
-    public void Send(Guid term, byte[] requests) => _ = SendAsync(term, requests);
+    public void Send(Guid term, byte[] requests) => _ = SendAsync(sequencers.Find(term) ?? logGrain, term, requests);
 
-    /// <summary>Finds out whether the grain still writes a term.</summary>
-    public void Probe(Guid term) => Send(term, []);
+    /// <summary>Finds out whether the log grain still writes a term.</summary>
+    public void Probe(Guid term) => _ = SendAsync(logGrain, term, []);
 
-    private async Task SendAsync(Guid term, byte[] requests)
+    private async Task SendAsync(GrainCaller caller, Guid term, byte[] requests)
     {
         // The timeout ends the wait.
         var (reply, _) = await caller.CallAsync(MessageKind.Requests, [.. term.ToByteArray(), .. requests], CancellationToken.None);

@@ -58,7 +58,8 @@ internal sealed class Term(
         decisionWait.Observe(TimeSpan.Zero);
         committer.ReleaseLock();
         committer.ApplyDeciding = forwarder.Apply;
-        pipeline.Batches.CatchUpRequested = wake;
+        forwarder.Route = new LeaderRoute(TermRole.OnlyTerm, Connection: 0);
+        pipeline.CatchUp.Wake = wake;
         pipeline.BeginForwarding(wake);
         _phase = TermPhase.Forwarding;
     }
@@ -69,20 +70,20 @@ internal sealed class Term(
     public TimeSpan? Step()
     {
         Invariant.Check(_phase == TermPhase.Forwarding && IsCurrent, "a silo takes a step in a term that is over");
-        var longest = forwarder.Step();
+        forwarder.BeginStep();
         var applied = replica.Tail;
         var waited = forwarder.Stall;
         // Before the role takes the received rows, so that a row that arrives in between is no gap.
-        var known = pipeline.Batches.TakeCatchUp();
+        var known = pipeline.CatchUp.Take();
         role.Advance(forwarder, known);
         decisionWait.Observe(forwarder.Stall);
         if (forwarder.Stall < waited)
             times.Decided(waited);
-        else
-            role.Stalled(waited);
+        else if (role is FollowerRole follower)
+            follower.Stalled(waited);
         if (replica.Tail != applied)
             return null;
-        return role.FindWait(longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
+        return role.FindWait(forwarder.HasRequests ? Forwarder.StepInterval : _idleCheck);
     }
 
     /// <inheritdoc cref="Forwarder.Abandon"/>
@@ -96,8 +97,7 @@ internal sealed class Term(
             !IsCurrent || !forwarder.Undecided.Any(), "a silo takes back requests that the writer of its term can still commit");
         _phase = TermPhase.Left;
         role.Close();
-        forwarder.Dispose();
-        pipeline.Batches.CatchUpRequested = null;
+        pipeline.CatchUp.Wake = null;
         committer.ReleaseLock();
         // The audit log gets the outcomes of abandoned requests.
         committer.ApplyDeciding = row => pipeline.Applier.ApplyRow(row, forwarder);

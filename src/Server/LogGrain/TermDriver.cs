@@ -18,7 +18,8 @@ internal sealed partial class TermDriver
 
     private readonly Replica _replica;
     private readonly WritePipeline _pipeline;
-    private readonly GrainEndpoint _endpoint;
+    private readonly LogGrainEndpoint _endpoint;
+    private readonly SequencerEndpoint _sequencerEndpoint;
     private readonly RequestSender _sender;
     private readonly RowPoller _poller;
     private readonly ICommitWait _commits;
@@ -38,13 +39,14 @@ internal sealed partial class TermDriver
     private volatile string? _lastReason;
 
     public TermDriver(
-        Replica replica, WritePipeline pipeline, GrainEndpoint endpoint, RequestSender sender, RowPoller poller,
-        ICommitWait commits, ClusterView cluster, ILogNotices notices, CommitMetrics metrics, TermRules rules, MemoryLimits limits,
-        TimeProvider time, ILogger<TermDriver> logger)
+        Replica replica, WritePipeline pipeline, LogGrainEndpoint endpoint, SequencerEndpoint sequencerEndpoint,
+        RequestSender sender, RowPoller poller, ICommitWait commits, ClusterView cluster, ILogNotices notices,
+        CommitMetrics metrics, TermRules rules, MemoryLimits limits, TimeProvider time, ILogger<TermDriver> logger)
     {
         _replica = replica;
         _pipeline = pipeline;
         _endpoint = endpoint;
+        _sequencerEndpoint = sequencerEndpoint;
         _sender = sender;
         _poller = poller;
         _commits = commits;
@@ -60,8 +62,8 @@ internal sealed partial class TermDriver
         _loneWriter = new LoneWriter(replica.State, time);
         replica.RowApplied += row => _loneWriter.Observe(row.Body);
         // The thread takes received rows first, and reads only a gap from the database.
-        poller.Changed += zxid => pipeline.Batches.RequestCatchUp(zxid);
-        sender.Refused += () => pipeline.Batches.RequestCatchUp(0);
+        poller.Changed += zxid => pipeline.CatchUp.Add(zxid);
+        sender.Refused += () => pipeline.CatchUp.Add(0);
     }
 
     /// <summary>Creates the id of a term.</summary>
@@ -133,10 +135,14 @@ internal sealed partial class TermDriver
         _endpoint.Feeds.Keep(identity => _cluster.Silos.Any(silo => silo.Identity == identity));
         // Before the row is committed: other silos can see it, and send requests, before the append returns.
         var inbox = new RequestInbox(NewTerm(), wake, _maxBytes);
-        _endpoint.OpenInbox(inbox);
+        _sequencerEndpoint.OpenInbox(inbox);
         if (_log.TryBegin(committer, inbox.Term))
-            return new WriterRole(inbox, _endpoint, committer, _replica, _pipeline.Forwarded, _rules, _time);
-        _endpoint.CloseInbox(inbox);
+        {
+            var writer = new LogWriter(_endpoint.Feeds, committer, _replica, _rules, _time);
+            var sequencer = new WriteSequencer(inbox, _sequencerEndpoint, writer, _replica, _pipeline, _rules, _time, _logger);
+            return new WriterRole(sequencer, writer, committer, _replica);
+        }
+        _sequencerEndpoint.CloseInbox(inbox);
         _times.Ended(hasFailed: true);
         return null;
     }
@@ -147,7 +153,7 @@ internal sealed partial class TermDriver
             return null;
         return new FollowerRole(
             _log.Current, _sender, _poller, new EarlyRows(_rules, _maxBytes), new CommitQuestions(_commits, wake, _time), committer,
-            _replica, _pipeline.Batches, _times, _decisionWait, _time);
+            _replica, _pipeline.CatchUp, _times, _decisionWait, _time);
     }
 
     private void Run(Term term, RowCommitter committer, Action wake, Action<TimeSpan> wait)

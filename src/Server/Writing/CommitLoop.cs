@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Writing;
 
 /// <summary>The thread that takes batches from the write pipeline, and has them appended and applied. In an ensemble whose
-/// format level permits it, the thread runs the <see cref="Forwarder"/> instead. On PostgreSQL it does so during each term of the
-/// log grain.</summary>
+/// format level permits it, the thread repeats the <see cref="EnsembleStep"/> instead. On PostgreSQL, the
+/// <see cref="TermDriver"/> has the thread during each term of the log grain.</summary>
 /// <remarks>It is a dedicated thread, because an embedded database blocks during a commit.</remarks>
 internal sealed partial class CommitLoop : IAsyncDisposable
 {
@@ -131,26 +131,26 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     private void Forward(ILeaderLink link)
     {
 #pragma warning disable RS0030 // The simulation creates its own forwarder.
-        using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, _rules, TimeProvider.System, _logger);
+        using var step = new EnsembleStep(link, _replica, _pipeline, _metrics, _rules, TimeProvider.System, _logger);
 #pragma warning restore RS0030
         _pipeline.BeginForwarding(_signal.Set);
         try
         {
-            for (var wait = Step(forwarder); !_pipeline.IsStopped || !forwarder.IsIdle; wait = Step(forwarder))
+            for (var wait = Step(step); !_pipeline.IsStopped || !step.Forwarder.IsIdle; wait = Step(step))
                 Wait(wait);
         }
         finally
         {
             _pipeline.Stop();
-            forwarder.Abandon();
+            step.Forwarder.Abandon();
         }
     }
 
-    private TimeSpan Step(Forwarder forwarder)
+    private TimeSpan Step(EnsembleStep step)
     {
         try
         {
-            return forwarder.Step();
+            return step.Run();
         }
         catch (LogUnavailableException)
         {

@@ -67,7 +67,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
     public PostgresPool Silos { get; }
 
     /// <summary>Connections without a pool, which their users keep open: one each for appends, for LISTEN, and for the
-    /// <see cref="NoticeConnection"/>.</summary>
+    /// <see cref="CommitWaitConnection"/>.</summary>
     public PostgresSource Dedicated { get; }
 
     /// <summary>Connections for Orleans' ADO.NET providers.</summary>

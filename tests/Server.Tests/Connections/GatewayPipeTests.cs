@@ -162,6 +162,15 @@ public sealed class GatewayPipeTests
     }
 
     [Fact]
+    public void Message_of_a_client_does_not_reach_the_sequencer_of_the_writes()
+    {
+        var output = new ArrayBufferWriter<byte>();
+        byte[] message = Message("sys.client/a", $"{Grains.WriteSequencerGrain.TypeName}/a");
+        Assert.Throws<InvalidDataException>(() => CreateRewriter().Rewrite(message, output));
+        Assert.Equal(0, output.WrittenCount);
+    }
+
+    [Fact]
     public void Damaged_headers_are_rewritten_or_rejected()
     {
         var random = new Random(1);

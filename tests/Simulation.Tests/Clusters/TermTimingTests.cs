@@ -28,7 +28,7 @@ public sealed class TermTimingTests : IDisposable
     {
         while (_world.Checker.Counts.RowsInTerms < 50 && _world.Simulator.Now < TimeSpan.FromSeconds(20))
             Pass(100);
-        _writer = Assert.Single(_world.Silos, static silo => silo.Endpoint?.Inbox is not null);
+        _writer = Assert.Single(_world.Silos, static silo => silo.Sequencer?.Inbox is not null);
         _earlierTurns = Turns;
     }
 
@@ -91,6 +91,28 @@ public sealed class TermTimingTests : IDisposable
             Pass(milliseconds);
             return (_world.Checker.Counts.Rows - rows, _world.Network.CommitQuestions - questions);
         }
+    }
+
+    [Fact]
+    public void Requests_of_a_term_pass_the_sequencer()
+    {
+        int calls = _world.LogGrain.SequencerCalls;
+        Pass(1000);
+        Assert.InRange(_world.LogGrain.SequencerCalls - calls, 10, int.MaxValue);
+    }
+
+    [Fact]
+    public void Term_of_a_writer_without_a_sequencer_lasts()
+    {
+        _world.LogGrain.HasSequencer = false;
+        // That ends the present term.
+        _writer.Process.PauseUntil(_world.Simulator.Now + TimeSpan.FromSeconds(1));
+        Pass(10_000);
+        var (calls, turns, rows) = (_world.LogGrain.SequencerCalls, Turns, _world.Checker.Counts.RowsInTerms);
+        Pass(5000);
+
+        Assert.Equal((calls, turns), (_world.LogGrain.SequencerCalls, Turns));
+        Assert.InRange(_world.Checker.Counts.RowsInTerms - rows, 50, long.MaxValue);
     }
 
     // Some seeds start a silo of an older version, beside which no term begins.

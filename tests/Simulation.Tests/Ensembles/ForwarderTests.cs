@@ -24,7 +24,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     private readonly List<LogRow> _log = [RowEntry.BeginEpoch(default, 1, DateTimeOffset.UnixEpoch).Row];
     private readonly List<byte[]> _forwarded = [];
     private readonly WritePipeline _pipeline;
-    private readonly Forwarder _forwarder;
+    private readonly EnsembleStep _step;
     private readonly SiloWriter _writer;
     private bool _holdsMessages;
     private int? _commit;
@@ -35,7 +35,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
         var quotas = new QuotaSettings { Listener = new FailingListener() };
         _pipeline = Defaults.Pipeline(_replica, _time, new WriteValidator(_replica.State, _replica.Identity, quotas));
         _writer = Defaults.Writer(_pipeline, _replica, _time);
-        _forwarder = new Forwarder(this, _replica, _pipeline, new CommitMetrics(_meters), new(), _time, NullLogger.Instance);
+        _step = new EnsembleStep(this, _replica, _pipeline, new CommitMetrics(_meters), new(), _time, NullLogger.Instance);
         _pipeline.BeginForwarding(static () => { });
         Run();
     }
@@ -68,7 +68,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
         await Task.WhenAll(first, second);
 
         var next = Write(Create("/c"));
-        Assert.Equal(TimeSpan.FromMilliseconds(3), _forwarder.Step());
+        Assert.Equal(TimeSpan.FromMilliseconds(3), _step.Run());
         Assert.Equal(2, _log.Count);
         if (returns)
             await Write(Create("/d"));
@@ -286,7 +286,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
 
     public void Dispose()
     {
-        _forwarder.Dispose();
+        _step.Dispose();
         _pipeline.Dispose();
         _meters.Dispose();
     }
@@ -307,13 +307,13 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
             new LeaderNews(term, _log[^1].AsTail(), received));
     }
 
-    void ILeaderLink.Forward(long term, byte[] requests) => _forwarded.Add(requests);
+    void IRequestLink.Forward(long term, byte[] requests) => _forwarded.Add(requests);
 
     Dictionary<Guid, long> ILeaderLink.ReadNextNumbers() => [];
 
     bool ILeaderLink.IsRowDue() => true;
 
-    bool ILeaderLink.TryAppend(LogRow row, LogTail previous)
+    bool IAppendLink.TryAppend(LogRow row, LogTail previous)
     {
         Assert.Equal(_log[^1].AsTail(), previous);
         Assert.Equal(previous.Next(row.FirstZxid, row.LastZxid, row.Body).Checksum, row.Checksum);
@@ -339,7 +339,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     private void Run()
     {
         for (int step = 0; step < 10; step++)
-            _forwarder.Step();
+            _step.Run();
     }
 
     private sealed class FailingListener : IQuotaListener

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
-/// <summary>What callers of the log grain can do with and without the database's secret.</summary>
+/// <summary>What callers of the log grain and of the sequencer grain can do with and without the database's secret.</summary>
 public sealed class GrainEndpointTests
 {
     private static readonly byte[] s_secret = [.. Enumerable.Repeat((byte)7, 32)];
@@ -18,12 +18,14 @@ public sealed class GrainEndpointTests
     private readonly MessageSealer _host = new(s_secret, Guid.NewGuid());
     private readonly MessageSealer _silo = new(s_secret, Guid.NewGuid());
     private readonly RequestInbox _inbox = new(Guid.NewGuid(), static () => { }, maxBytes: 1 << 20);
-    private readonly GrainEndpoint _endpoint;
+    private readonly SequencerEndpoint _sequencer;
+    private readonly LogGrainEndpoint _endpoint;
 
     public GrainEndpointTests()
     {
-        _endpoint = new GrainEndpoint(_host, new TermRules(), _time);
-        _endpoint.OpenInbox(_inbox);
+        _sequencer = new SequencerEndpoint(_host, new TermRules());
+        _endpoint = new LogGrainEndpoint(_host, _sequencer, _time);
+        _sequencer.OpenInbox(_inbox);
     }
 
     [Fact]
@@ -32,6 +34,7 @@ public sealed class GrainEndpointTests
         var stranger = new MessageSealer(new byte[32], _silo.Silo);
         Assert.Null(await _endpoint.AnswerAsync(Requests(stranger, _inbox.Term, 0)));
         Assert.Null(await _endpoint.AnswerAsync(Poll(stranger, _host.Silo)));
+        Assert.Null(_sequencer.Answer(Requests(stranger, _inbox.Term, 0)));
         Assert.Empty(_inbox.Take());
         Assert.False(_endpoint.Feeds.IsHeard(_silo.Silo));
     }
@@ -107,8 +110,8 @@ public sealed class GrainEndpointTests
     public async Task Full_inbox_takes_the_message_that_closes_its_gap()
     {
         var inbox = new RequestInbox(Guid.NewGuid(), static () => { }, maxBytes: 1);
-        _endpoint.CloseInbox(_inbox);
-        _endpoint.OpenInbox(inbox);
+        _sequencer.CloseInbox(_inbox);
+        _sequencer.OpenInbox(inbox);
 
         foreach (int number in new[] { 1, 2, 0 })
             await _endpoint.AnswerAsync(Requests(_silo, inbox.Term, number));
@@ -149,6 +152,34 @@ public sealed class GrainEndpointTests
         foreach (int number in new[] { 2, 0, 0, 4, 1 })
             Assert.True(Open(await _endpoint.AnswerAsync(Requests(_silo, _inbox.Term, number))).IsAccepted);
         Assert.Equal([0, 1, 2], _inbox.Take().Select(static message => ForwardMessage.Decode(message).FirstNumber));
+    }
+
+    [Fact]
+    public async Task Requests_through_both_grains_are_taken_in_order()
+    {
+        Assert.False(Open(_sequencer.Answer(Requests(_silo, Guid.NewGuid(), 0))).IsAccepted);
+        Assert.Null(_sequencer.Answer(Poll(_silo, _inbox.Term)));
+        Assert.True(Open(_sequencer.Answer(Requests(_silo, _inbox.Term, 1))).IsAccepted);
+        Assert.True(Open(await _endpoint.AnswerAsync(Requests(_silo, _inbox.Term, 0))).IsAccepted);
+        Assert.Equal([0, 1], _inbox.Take().Select(static message => ForwardMessage.Decode(message).FirstNumber));
+    }
+
+    [Fact]
+    public void Silo_uses_a_sequencer_only_after_it_has_accepted_a_probe_of_the_term()
+    {
+        GrainCall? located = static _ => throw new InvalidOperationException("no route");
+        var finder = new SequencerFinder(() => Task.FromResult<GrainCall?>(located), _silo, _time);
+        Assert.Null(finder.Find(_inbox.Term));
+        located = message => Task.FromResult(_sequencer.Answer(message));
+        Assert.Null(finder.Find(_inbox.Term));
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(finder.Find(_inbox.Term));
+        Assert.NotNull(finder.Find(_inbox.Term));
+
+        var next = Guid.NewGuid();
+        Assert.Null(finder.Find(next));
+        Assert.Null(finder.Find(next));
     }
 
     [Fact]

@@ -145,7 +145,7 @@ public sealed class LongWriteTests : IAsyncLifetime
         await _writer.WriteAsync(Writes.Create("/many"));
         await _writer.WriteAsync(Writes.Multi([.. Paths(Many).Select(path => Writes.Create(path))]));
 
-        other.Pipeline.Batches.RequestCatchUp(_writer.Replica.LastZxid);
+        other.Pipeline.CatchUp.Add(_writer.Replica.LastZxid);
 
         await Wait.UntilAsync(() => other.Replica.LastZxid == _writer.Replica.LastZxid, "the other has caught up");
         await Wait.ForAsync(other.Pipeline.WaitForRoomAsync(default));

@@ -1,9 +1,11 @@
+using Coordination.Server.LogGrain;
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Silos;
 
 namespace Coordination.Simulation.Tests.Clusters.Database;
 
-/// <summary>Orleans' part of the log grain: it places activations, and loses, repeats and reorders calls.</summary>
+/// <summary>Orleans' part of the log grain and the sequencer grain: it places activations, and loses, repeats and reorders calls.
+/// </summary>
 internal sealed class SimulatedLogGrain(World world)
 {
     private const double DisturbedShare = 0.1;
@@ -16,19 +18,17 @@ internal sealed class SimulatedLogGrain(World world)
     private SimulatedSilo? _duplicate;
     private bool _isHostLost;
 
-    public Task<byte[]?> CallAsync(SimulatedSilo caller, byte[] message)
-    {
-        var reply = new TaskCompletionSource<byte[]?>();
-        if (Find(caller) is not { } host || IsBlocked(caller, host))
-        {
-            // Otherwise the caller's timeout ends the call.
-            if (world.Simulator.Happens(0.5))
-                caller.Process.Schedule(Latency(), () => reply.SetException(new IOException("the connection is refused")));
-            return reply.Task;
-        }
-        Send(caller, host, () => _ = AnswerAsync(caller, host, message, reply));
-        return reply.Task;
-    }
+    /// <summary>The number of calls that have reached a sequencer grain.</summary>
+    public int SequencerCalls { get; private set; }
+
+    /// <summary>Whether the writer has a sequencer grain, unlike a silo of 0.7.0.</summary>
+    public bool HasSequencer { get; set; } = true;
+
+    public Task<byte[]?> CallAsync(SimulatedSilo caller, byte[] message) =>
+        CallAsync(caller, Find(caller), host => host.Endpoint!.AnswerAsync(message));
+
+    public Task<GrainCall?> LocateSequencerAsync(SimulatedSilo caller) =>
+        CallAsync(caller, Find(caller), host => Task.FromResult(HasSequencer ? SequencerOf(host, caller) : null));
 
     public void Move()
     {
@@ -50,11 +50,33 @@ internal sealed class SimulatedLogGrain(World world)
 
     private static void Deactivate(SimulatedSilo? silo) => silo?.Endpoint!.Deactivate();
 
-    private async Task AnswerAsync(SimulatedSilo caller, SimulatedSilo host, byte[] message, TaskCompletionSource<byte[]?> reply)
+    // The sequencer stays on its silo, also when the log grain moves.
+    private GrainCall SequencerOf(SimulatedSilo host, SimulatedSilo caller) => message =>
+        CallAsync(caller, host.Process.IsDead ? null : host, _ =>
+        {
+            SequencerCalls++;
+            return Task.FromResult(host.Sequencer!.Answer(message));
+        });
+
+    private Task<T> CallAsync<T>(SimulatedSilo caller, SimulatedSilo? host, Func<SimulatedSilo, Task<T>> answer)
     {
-        byte[]? response = await host.Endpoint!.AnswerAsync(message);
-        if (!IsBlocked(caller, host))
-            Send(host, caller, () => reply.TrySetResult(response));
+        var reply = new TaskCompletionSource<T>();
+        if (host is null || IsBlocked(caller, host))
+        {
+            // Otherwise the caller's timeout ends the call.
+            if (world.Simulator.Happens(0.5))
+                caller.Process.Schedule(Latency(), () => reply.SetException(new IOException("the connection is refused")));
+            return reply.Task;
+        }
+        Send(caller, host, () => _ = AnswerAsync());
+        return reply.Task;
+
+        async Task AnswerAsync()
+        {
+            var response = await answer(host);
+            if (!IsBlocked(caller, host))
+                Send(host, caller, () => reply.TrySetResult(response));
+        }
     }
 
     private SimulatedSilo? Find(SimulatedSilo caller)

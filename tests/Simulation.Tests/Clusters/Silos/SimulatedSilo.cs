@@ -88,7 +88,9 @@ internal sealed class SimulatedSilo
     public ReadOnlySessions ReadOnlySessions { get; private set; } = null!;
 
     /// <summary>Null unless the silo supports the log grain.</summary>
-    public GrainEndpoint? Endpoint { get; private set; }
+    public LogGrainEndpoint? Endpoint { get; private set; }
+
+    public SequencerEndpoint? Sequencer { get; private set; }
 
     /// <summary>The highest format level that it supports: that of the older version or of the current one.</summary>
     public int Level { get; }
@@ -268,15 +270,17 @@ internal sealed class SimulatedSilo
     private (TermDriver? Driver, Task? Polls) StartTerms(SimulatedNotices notices, ClusterView cluster)
     {
         var (sealer, rules) = (new MessageSealer(new byte[32], Replica.Identity), World.Mutations.TermRules);
-        Endpoint = new GrainEndpoint(sealer, rules, Process.Time);
+        Sequencer = new SequencerEndpoint(sealer, rules);
+        Endpoint = new LogGrainEndpoint(sealer, Sequencer, Process.Time);
         var limits = new MemoryLimits(Heap: 4L << 30);
         var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, Process.Time);
-        var sender = new RequestSender(caller, Process.Time);
+        var sequencers = new SequencerFinder(() => World.LogGrain.LocateSequencerAsync(this), sealer, Process.Time);
+        var sender = new RequestSender(caller, sequencers, Process.Time);
         var commits = new SimulatedCommitWait(Process, World.Database, World.Network, _link);
         var poller = new RowPoller(caller, commits, cluster, limits, Process.Time, NullLogger<RowPoller>.Instance);
         var driver = new TermDriver(
-            Replica, Pipeline, Endpoint, sender, poller, commits, cluster, notices, World.Metrics, rules, limits, Process.Time,
-            NullLogger<TermDriver>.Instance)
+            Replica, Pipeline, Endpoint, Sequencer, sender, poller, commits, cluster, notices, World.Metrics, rules, limits,
+            Process.Time, NullLogger<TermDriver>.Instance)
         {
             NewTerm = () => new Guid(MakeRandom(16)),
         };

@@ -28,7 +28,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
     private readonly World _world;
     private readonly Replica _replica;
     private readonly WritePipeline _pipeline;
-    private readonly Forwarder _forwarder;
+    private readonly EnsembleStep _step;
     private readonly HashSet<(long Term, string Content)> _sent = [];
     // Null while the silo forwards.
     private SimulatedProposer? _proposer;
@@ -54,7 +54,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
             IsTimeToLiveEnabled = server.Settings.IsTimeToLiveEnabled,
         });
         Clients = new SimulatedClients(server, _replica, _pipeline, world);
-        _forwarder = new Forwarder(this, _replica, _pipeline, _metrics, world.Mutation.Forwarding, world, NullLogger.Instance);
+        _step = new EnsembleStep(this, _replica, _pipeline, _metrics, world.Mutation.Forwarding, world, NullLogger.Instance);
         RequestTimeout = TimeSpan.FromMilliseconds(world.Any([1_500, 5_000]));
         Attach(Wake);
         if (world.Upgrades)
@@ -84,8 +84,8 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
     {
         _hasEnded = true;
         if (_server.Carried.Count == 0)
-            _forwarder.Abandon();
-        _forwarder.Dispose();
+            _step.Forwarder.Abandon();
+        _step.Dispose();
         _pipeline.Dispose();
         Detach();
     }
@@ -106,7 +106,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
         if (!_world.Mutation.KeepsRequestsAtElections && news.Route is { Term: var term } && term > _term)
         {
             _term = term;
-            _forwarder.Abandon();
+            _step.Forwarder.Abandon();
         }
         if (news.Committed.ReachesTail)
             CheckReadable(applied);
@@ -191,7 +191,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
                 StepAfter(_pausedUntil - _world.Clock.Now);
             else if (_proposer is not null)
                 Propose(_proposer);
-            else if (_forwarder.Step() is var wait && wait != Timeout.InfiniteTimeSpan)
+            else if (_step.Run() is var wait && wait != Timeout.InfiniteTimeSpan)
                 StepAfter((long)wait.TotalMilliseconds);
         }
         catch (LogHistoryChangedException)

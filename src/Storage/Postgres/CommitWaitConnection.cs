@@ -3,13 +3,13 @@ using Npgsql;
 
 namespace Coordination.Storage.Postgres;
 
-/// <summary>The connection over which a silo sends notices, and waits for the commits of the log grain.</summary>
+/// <summary>The connection over which a silo waits for the commits of the log grain, and sends notices.</summary>
 /// <remarks>One connection is enough for both: a silo sends notices while it appends itself, and waits for commits while it
 /// forwards its writes. Neither may delay a heartbeat or a read of the log's end.</remarks>
 /// <param name="source">Opens the connection, without a pool.</param>
 /// <param name="confirmation">Confirms the rows that it finds.</param>
 /// <param name="lockKey">The key of the cluster's advisory lock.</param>
-internal sealed class NoticeConnection(PostgresSource source, StandbyConfirmation confirmation, long lockKey)
+internal sealed class CommitWaitConnection(PostgresSource source, StandbyConfirmation confirmation, long lockKey)
     : ICommitWait, IAsyncDisposable
 {
     // The second statement has a snapshot of its own, so it sees the append that the first has waited for.
