@@ -51,5 +51,29 @@ public sealed class TermPacingTests
         Assert.Single(_pacing.TakeIfDue());
     }
 
+    [Theory]
+    [InlineData(true, 90, 100)]
+    [InlineData(false, 1, 15)]
+    public void Only_clients_that_wait_for_their_responses_keep_the_waits(bool areSynchronous, int minWaits, int maxWaits)
+    {
+        int waits = 0;
+        for (int append = 0; append < 100; append++)
+        {
+            _pacing.Committed(TimeSpan.FromMilliseconds(4), bytes: 300, unsent: 0);
+            waits += _pacing.Left is null ? 0 : 1;
+            Receive(3);
+            _time.Advance(TimeSpan.FromMilliseconds(4));
+            Assert.NotEmpty(_pacing.TakeIfDue());
+            Receive(areSynchronous ? 0 : 4);
+        }
+        Assert.InRange(waits, minWaits, maxWaits);
+    }
+
+    private void Receive(int requests)
+    {
+        for (int i = 0; i < requests; i++)
+            Receive();
+    }
+
     private void Receive() => _inbox.Add(new ForwardMessage(Guid.Empty, _next++, default, [new byte[1]]).Encode());
 }
