@@ -1,6 +1,6 @@
+using Coordination.Client.ChangeStreams;
 using Coordination.Client.Connecting;
 using Coordination.Client.Diagnostics;
-using Coordination.Client.Following;
 using Coordination.Client.Reading;
 using Coordination.Client.Recipes;
 using Coordination.Client.Requests;

@@ -15,16 +15,16 @@
 //   Silo               the executable
 //
 // The way of a write through the engine: Requests, Validation, Log, then this state (Tree, Sessions, Quotas), then Watches and
-// Updates. Checkpoint combines old entries into rows, so that the log can be trimmed.
+// ChangeStreams. Checkpoint combines old entries into rows, so that the log can be trimmed.
 
 using System.Text;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Sessions;
 using Coordination.Engine.Tree;
-using Coordination.Engine.Updates;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
 

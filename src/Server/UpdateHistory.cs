@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Coordination.Engine;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Log;
 using Coordination.Server.History;
 using Coordination.Server.Memory;

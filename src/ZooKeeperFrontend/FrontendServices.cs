@@ -2,6 +2,7 @@ using Coordination.Server;
 using Coordination.Server.Sessions;
 using Coordination.ZooKeeperFrontend.Auditing;
 using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.ChangeStreams;
 using Coordination.ZooKeeperFrontend.Connections;
 using Coordination.ZooKeeperFrontend.Control;
 using Coordination.ZooKeeperFrontend.FourLetterWords;
@@ -9,7 +10,6 @@ using Coordination.ZooKeeperFrontend.History;
 using Coordination.ZooKeeperFrontend.Requests;
 using Coordination.ZooKeeperFrontend.Serving;
 using Coordination.ZooKeeperFrontend.Sharing;
-using Coordination.ZooKeeperFrontend.Updates;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.ZooKeeperFrontend;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Coordination.Client.Following;
+using Coordination.Client.ChangeStreams;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;

@@ -1,5 +1,5 @@
+using Coordination.Client.ChangeStreams;
 using Coordination.Client.Diagnostics;
-using Coordination.Client.Following;
 using Coordination.Client.Watching;
 
 namespace Coordination.Client.Connecting;

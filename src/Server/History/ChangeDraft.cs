@@ -1,5 +1,5 @@
 using System.Text;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Log;
 using Coordination.Engine.Security;
 using Coordination.Engine.Tree;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Log;
 
 namespace Coordination.Server.History;

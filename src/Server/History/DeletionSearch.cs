@@ -1,6 +1,6 @@
 using System.Text;
 using Coordination.Engine;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Storage;

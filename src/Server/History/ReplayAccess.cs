@@ -1,4 +1,4 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 
 namespace Coordination.Server.History;
 

@@ -1,4 +1,4 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Server.Memory;
 using Coordination.Storage;
 

@@ -2,10 +2,10 @@ using System.IO.Pipelines;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Sessions;
+using Coordination.ZooKeeperFrontend.ChangeStreams;
 using Coordination.ZooKeeperFrontend.Requests;
 using Coordination.ZooKeeperFrontend.Serving;
 using Coordination.ZooKeeperFrontend.Sharing;
-using Coordination.ZooKeeperFrontend.Updates;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
 

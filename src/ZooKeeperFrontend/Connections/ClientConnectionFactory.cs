@@ -5,9 +5,9 @@ using Coordination.Server.Activity;
 using Coordination.Server.Sessions;
 using Coordination.ZooKeeperFrontend.Activity;
 using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.ChangeStreams;
 using Coordination.ZooKeeperFrontend.Serving;
 using Coordination.ZooKeeperFrontend.Sharing;
-using Coordination.ZooKeeperFrontend.Updates;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
 

@@ -3,10 +3,10 @@ using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.ZooKeeperFrontend.Activity;
 using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.ChangeStreams;
 using Coordination.ZooKeeperFrontend.Control;
 using Coordination.ZooKeeperFrontend.Requests;
 using Coordination.ZooKeeperFrontend.Tls;
-using Coordination.ZooKeeperFrontend.Updates;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
 

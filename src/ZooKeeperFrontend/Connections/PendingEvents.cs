@@ -1,8 +1,8 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
+using Coordination.ZooKeeperFrontend.ChangeStreams;
 using Coordination.ZooKeeperFrontend.Requests;
-using Coordination.ZooKeeperFrontend.Updates;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
 

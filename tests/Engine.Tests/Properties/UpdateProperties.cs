@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Testing.States;

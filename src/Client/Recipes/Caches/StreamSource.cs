@@ -1,4 +1,4 @@
-using Coordination.Client.Following;
+using Coordination.Client.ChangeStreams;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;

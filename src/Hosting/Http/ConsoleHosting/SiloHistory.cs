@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Coordination.Client;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Inspection.Restoring;
 using Coordination.Protocol;
 using Coordination.Server;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Client;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Inspection;
 using Coordination.Inspection.Formats;
 using Coordination.Server.History;

@@ -1,4 +1,4 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.History;

@@ -1,5 +1,5 @@
 using System.Text;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.History;

@@ -4,7 +4,7 @@ using Coordination.Client.Recipes;
 using Coordination.Client.Requests;
 using Coordination.Protocol;
 
-namespace Coordination.Client.Following;
+namespace Coordination.Client.ChangeStreams;
 
 /// <summary>Implements <see cref="ICoordinationClient.WatchChangesAsync"/>: with the extension <c>watchFrom</c>, or else with a
 /// persistent watch and a read at each event.</summary>

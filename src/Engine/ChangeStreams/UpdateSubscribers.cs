@@ -3,7 +3,7 @@ using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
 
-namespace Coordination.Engine.Updates;
+namespace Coordination.Engine.ChangeStreams;
 
 /// <summary>Receives all updates of an <see cref="UpdateScope"/>.</summary>
 /// <remarks>Its methods are called after an entry is applied, in the order of entries, while the state is locked. So they must not

@@ -1,9 +1,9 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Server;
 using Coordination.Server.Memory;
 using Coordination.ZooKeeperFrontend.Connections;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>Sends what a cache needs to stay exact: each change of what its client can read or list, from now on.</summary>
 /// <remarks>It never reads the log. If the client falls behind, the watch reports that and ends. So an update, or the end, always

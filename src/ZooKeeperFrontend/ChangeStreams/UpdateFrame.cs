@@ -1,9 +1,9 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
 using Coordination.ZooKeeperFrontend.Requests;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>Writes the frames of an update watch, whose format is described in docs/reference/protocol.md.</summary>
 internal static class UpdateFrame

@@ -1,12 +1,12 @@
 using Coordination.Engine;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Server;
 using Coordination.Server.History;
 using Coordination.Server.Memory;
 using Coordination.Storage;
 using Coordination.ZooKeeperFrontend.Connections;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>Sends all updates of a znode after a zxid: those of the past from the log, then each entry as it is applied.</summary>
 /// <remarks>

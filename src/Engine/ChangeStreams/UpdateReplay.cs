@@ -2,7 +2,7 @@ using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
 
-namespace Coordination.Engine.Updates;
+namespace Coordination.Engine.ChangeStreams;
 
 /// <summary>Reads the updates of a znode, or of a znode and its descendants, from a part of the log.</summary>
 /// <remarks>

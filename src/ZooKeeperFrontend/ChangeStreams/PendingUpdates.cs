@@ -1,8 +1,8 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Protocol;
 using Coordination.ZooKeeperFrontend.Requests;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>The updates that a connection has yet to send. It holds only references, which other connections share.</summary>
 /// <remarks>Guarded by the outbox's gate.</remarks>

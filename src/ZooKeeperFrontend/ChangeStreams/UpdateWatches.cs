@@ -1,5 +1,5 @@
 using Coordination.Engine;
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Memory;
@@ -7,7 +7,7 @@ using Coordination.ZooKeeperFrontend.Connections;
 using Coordination.ZooKeeperFrontend.Requests;
 using Coordination.ZooKeeperFrontend.Sharing;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>The update watches of a connection, by the numbers that the client has given them.</summary>
 /// <remarks>The caller holds the replica's lock, except for <see cref="RemoveAllAsync"/>.</remarks>

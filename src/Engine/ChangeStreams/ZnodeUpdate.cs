@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Engine.Updates;
+namespace Coordination.Engine.ChangeStreams;
 
 /// <summary>A change of a znode, as clients receive it that watch from a zxid on.</summary>
 /// <param name="Kind">The kind of the change.</param>

@@ -1,7 +1,7 @@
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
 
-namespace Coordination.Engine.Updates;
+namespace Coordination.Engine.ChangeStreams;
 
 /// <summary>The updates of one entry for one watched path. It is stored once, however many watches have yet to send it.</summary>
 /// <remarks>Its creator is the first holder. Its memory counts until each holder has called <see cref="Release"/>.</remarks>

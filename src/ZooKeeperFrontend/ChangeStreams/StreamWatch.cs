@@ -1,8 +1,8 @@
-using Coordination.Engine.Updates;
+using Coordination.Engine.ChangeStreams;
 using Coordination.Server.Memory;
 using Coordination.ZooKeeperFrontend.Connections;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>A watch that a client has started with watchFrom.</summary>
 internal abstract class StreamWatch(byte[] top, UpdateScope scope) : UpdateSubscriber

@@ -4,7 +4,7 @@ using Coordination.Storage;
 using Coordination.ZooKeeperFrontend.Connections;
 using Coordination.ZooKeeperFrontend.Requests;
 
-namespace Coordination.ZooKeeperFrontend.Updates;
+namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
 /// <summary>Writes the updates of a replay to the outbox, a chunk at a time, as the client receives them.</summary>
 /// <param name="watch">The client's number of the watch.</param>

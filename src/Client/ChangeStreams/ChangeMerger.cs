@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace Coordination.Client.Following;
+namespace Coordination.Client.ChangeStreams;
 
 /// <summary>Merges the changes of several watches in the order of their zxids, for one reader.</summary>
 /// <remarks>Each watch has an order of its own, because a server can replay one from the log while it sends another as it happens.

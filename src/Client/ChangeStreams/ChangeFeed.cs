@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Coordination.Protocol;
 
-namespace Coordination.Client.Following;
+namespace Coordination.Client.ChangeStreams;
 
 /// <summary>All changes of one zxid, or none if the server only reports that it has reached the zxid.</summary>
 /// <param name="Changes">The changes, in order.</param>
