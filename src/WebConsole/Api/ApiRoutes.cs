@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Coordination.WebConsole.Changing;
-using Coordination.WebConsole.Pages;
+using Coordination.WebConsole.Pages.Sessions;
 using Coordination.WebConsole.Reading;
 
 namespace Coordination.WebConsole.Api;

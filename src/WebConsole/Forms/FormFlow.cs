@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Coordination.WebConsole.Pages;
+using Coordination.WebConsole.Pages.Changes;
 
 namespace Coordination.WebConsole.Forms;
 

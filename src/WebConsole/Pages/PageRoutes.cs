@@ -1,5 +1,11 @@
 using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Forms;
+using Coordination.WebConsole.Pages.Changes;
+using Coordination.WebConsole.Pages.Cluster;
+using Coordination.WebConsole.Pages.Jobs;
+using Coordination.WebConsole.Pages.Recipes;
+using Coordination.WebConsole.Pages.Sessions;
+using Coordination.WebConsole.Pages.Tree;
 using Coordination.WebConsole.Reading;
 using Coordination.WebConsole.Servers;
 

@@ -1,6 +1,6 @@
 using Coordination.Client.Recipes;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>Ticks of a job with one of the <see cref="JobGrid.States"/>, and what they wait for.</summary>
 public sealed record JobSpan(DateTimeOffset From, DateTimeOffset Until, string State, string? Detail = null)

@@ -2,7 +2,7 @@ using Coordination.Inspection.Control;
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Forms;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Sessions;
 
 /// <summary>The limits and blocks of clients.</summary>
 public sealed class RestrictionsModel

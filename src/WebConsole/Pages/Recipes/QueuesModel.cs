@@ -1,7 +1,7 @@
 using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Recipes;
 
 /// <summary>The queues whose paths contain a text. Those with problems come first.</summary>
 public sealed record QueuesModel(IReadOnlyList<QueueState> Queues, IReadOnlyList<string> Notes, string Search)

@@ -2,7 +2,7 @@ using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Forms;
 using Microsoft.Extensions.Primitives;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Changes;
 
 /// <summary>The steps of every change of znodes: a form, a summary, and the confirmation.</summary>
 internal static class ChangeFlow

@@ -1,7 +1,7 @@
 using Coordination.WebConsole.Changing;
 using Microsoft.Extensions.Primitives;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Changes;
 
 /// <summary>Converts between an ACL and the rows of its editor. Row N has the fields schemeN, idN and permissionsN.</summary>
 internal static class AclFields

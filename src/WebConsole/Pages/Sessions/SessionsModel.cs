@@ -1,7 +1,7 @@
 using System.Net;
 using Coordination.WebConsole.Servers;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Sessions;
 
 /// <summary>The sessions from one host with the same identities. Orleans clients have no host, and are grouped by name.</summary>
 public sealed record ClientGroup(

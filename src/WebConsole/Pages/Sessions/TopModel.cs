@@ -1,6 +1,6 @@
 using Coordination.Inspection.Control;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Sessions;
 
 /// <summary>The busiest clients and paths in a subtree.</summary>
 public sealed class TopModel

@@ -3,7 +3,7 @@ using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>A job, with the cell of its grid that the user has chosen, if any.</summary>
 public sealed record JobModel(Job Job, IReadOnlyList<JobEnd> Results, JobGrid Grid, JobCell? Cell, JobWorkflow Workflow)

@@ -3,7 +3,7 @@ using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Recipes;
 
 /// <summary>A page of the dead letters of a queue, with the beginning of their data.</summary>
 public sealed record DeadLettersModel(

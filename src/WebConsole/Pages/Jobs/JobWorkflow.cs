@@ -2,7 +2,7 @@ using Coordination.Client.Recipes;
 using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>A job between its direct dependencies and the direct dependents below <c>SearchRoot</c>.</summary>
 public sealed record JobWorkflow(

@@ -1,7 +1,7 @@
 using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Tree;
 
 /// <summary>A znode in the expandable tree.</summary>
 /// <param name="Name">Its path below the listed znode.</param>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Coordination.Client.Recipes;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>Jobs by periods of time.</summary>
 /// <param name="Step">The length of a column: one of <see cref="Steps"/>.</param>

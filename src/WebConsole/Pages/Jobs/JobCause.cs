@@ -1,6 +1,6 @@
 using Coordination.Client.Recipes;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>The job at the beginning of a chain of waits, with a link to the tick that the chain needs.</summary>
 public sealed record JobCause(string Path, string Url, string Text)

@@ -3,7 +3,7 @@ using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Forms;
 using Coordination.WebConsole.Servers;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Sessions;
 
 /// <summary>A session with what it holds, before an administrator ends it.</summary>
 public sealed class SessionEndModel

@@ -1,7 +1,7 @@
 using Coordination.WebConsole.Reading;
 using Coordination.WebConsole.Servers;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Sessions;
 
 /// <summary>A session with its first ephemeral znodes.</summary>
 public sealed record SessionModel(SessionInfo Session, IReadOnlyList<string> Ephemerals, bool HasMore, IReadOnlyList<string> Notes)

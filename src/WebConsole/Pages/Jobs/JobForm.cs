@@ -2,7 +2,7 @@ using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Forms;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>The buttons on the page of a job.</summary>
 internal static class JobForm

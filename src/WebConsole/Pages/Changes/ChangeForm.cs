@@ -1,7 +1,7 @@
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Forms;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Changes;
 
 /// <summary>What the user has entered for a change. Every step of the change sends all fields again.</summary>
 /// <param name="Action">One of <see cref="Actions"/>.</param>

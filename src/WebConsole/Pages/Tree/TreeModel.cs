@@ -1,7 +1,7 @@
 using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Tree;
 
 /// <summary>A znode with a page of its children.</summary>
 public sealed record TreeModel(Stat Stat, DataView Data, ChildList Children, IReadOnlyList<Acl> Acl, QuotaUsage? Quota)

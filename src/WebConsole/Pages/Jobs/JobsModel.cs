@@ -1,7 +1,7 @@
 using Coordination.Client.Recipes;
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>A page of the jobs, and the groups of partitions, whose paths contain a text.</summary>
 public sealed record JobsModel(JobReport Report, string Search, JobGrid Grid, int Page, int Pages)

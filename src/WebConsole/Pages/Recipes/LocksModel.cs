@@ -1,6 +1,6 @@
 using Coordination.WebConsole.Reading;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Recipes;
 
 /// <summary>The locks, elections and queues whose paths contain a text, and optionally only the contended ones.</summary>
 public sealed record LocksModel(RecipeReport Report, string Search, bool IsContendedOnly)

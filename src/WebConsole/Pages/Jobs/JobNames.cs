@@ -1,4 +1,4 @@
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Jobs;
 
 /// <summary>Shortens the paths of the jobs on one page.</summary>
 /// <param name="Prefix">Their nearest common ancestor, with a slash at its end.</param>

@@ -1,6 +1,6 @@
 using Coordination.WebConsole.Servers;
 
-namespace Coordination.WebConsole.Pages;
+namespace Coordination.WebConsole.Pages.Tree;
 
 /// <summary>A page of the history of a znode or a subtree.</summary>
 /// <param name="Page">The changes.</param>
