@@ -163,18 +163,16 @@ def format_block(record: list[Line], name: str) -> str:
 
 
 def format_readme(record: list[Line], text: str) -> str:
-    """Its bold numbers describe an ensemble: the rates and then the ratios of many reads and many writes in flight, the rate and
-    the ratio of one write at a time, the number of loads in which ZooKeeper is faster, and the number of all loads.
-    The last number counts the loads in which ZooKeeper is faster than silos on PostgreSQL."""
+    """Its bold numbers are the table of the modes. A row has the rate and the ratio of many reads in flight, the same for writes,
+    the number of loads in which ZooKeeper is faster, and the number of all loads."""
     results = read_results(record, "zones")
     numbers: list[str] = []
-    for loads in (["get 50x16", "set 50x16"], ["set 1x1"]):
-        measured = [results[load]["ensemble"] for load in loads]
-        numbers += [median_of(series["silos"], RATE) for series in measured]
-        numbers += [f"{float(ratio_of(series, RATE)):.1f}" for series in measured]
-    ratios = read_mode(record, MODES["ensemble"])
-    numbers += [str(len(find_losses(ratios))), str(len(ratios))]
-    numbers.append(str(len(find_losses(read_mode(record, MODES["postgres"])))))
+    for mode in ("ensemble", "standalone", "postgres"):
+        for load in ("get 50x16", "set 50x16"):
+            series = results[load][mode]
+            numbers += [median_of(series["silos"], RATE), f"{float(ratio_of(series, RATE)):.1f}"]
+        ratios = read_mode(record, MODES[mode])
+        numbers += [str(len(find_losses(ratios))), str(len(ratios))]
     if len(BOLD_NUMBER.findall(text)) != len(numbers):
         sys.exit(f"A README has the bold numbers {BOLD_NUMBER.findall(text)}, but needs {len(numbers)}")
     return BOLD_NUMBER.sub(lambda _: f"**{numbers.pop(0)}**", text)

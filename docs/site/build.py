@@ -14,7 +14,8 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-PAGES = sorted(page for pattern in ("*.md", "docs/**/*.md", "src/*/README.md", "bench/README.md") for page in ROOT.glob(pattern))
+PATTERNS = ("*.md", "docs/**/*.md", "src/README.md", "src/*/README.md", "bench/README.md")
+PAGES = sorted(page for pattern in PATTERNS for page in ROOT.glob(pattern))
 # Client.Quartz4 compiles the sources of Client.Quartz again, and DocFX needs unique names.
 PROJECTS = sorted(
     project for project in ROOT.glob("src/*/*.csproj")

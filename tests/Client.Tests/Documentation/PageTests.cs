@@ -11,7 +11,7 @@ public sealed partial class PageTests
         .. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "docs"), "*.md", SearchOption.AllDirectories),
         .. Directory.GetDirectories(Path.Combine(RepositoryRoot.Path, "src")).Append(Path.Combine(RepositoryRoot.Path, "bench"))
             .Concat(Directory.GetDirectories(Path.Combine(RepositoryRoot.Path, "tests")))
-            .Append(Path.Combine(RepositoryRoot.Path, "tests"))
+            .Append(Path.Combine(RepositoryRoot.Path, "src")).Append(Path.Combine(RepositoryRoot.Path, "tests"))
             .Select(static folder => Path.Combine(folder, "README.md")).Where(File.Exists),
     ];
 

@@ -18,11 +18,11 @@ public sealed class ReadmeTests(UserMachine machine) : IClassFixture<UserMachine
         string run = code["sh"].Single(static block => block.Contains("first.cs"));
         // The SDK puts what it builds for such a program into this folder.
         string command = $"export XDG_DATA_HOME='{machine.Folder}'\n{run}";
-        Assert.EndsWith("run 0\n", await UserMachine.RunAsync(machine.Folder, command), StringComparison.Ordinal);
+        Assert.EndsWith("version 1\n", await UserMachine.RunAsync(machine.Folder, command), StringComparison.Ordinal);
         string again = command.Replace("dotnet run", "dotnet run --no-build", StringComparison.Ordinal);
-        Assert.EndsWith("run 1\n", await UserMachine.RunAsync(machine.Folder, again), StringComparison.Ordinal);
+        Assert.EndsWith("version 2\n", await UserMachine.RunAsync(machine.Folder, again), StringComparison.Ordinal);
         await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
-        Assert.Equal("run 1", (await client.GetDataAsync("/jobs/clean")).Text);
+        Assert.Equal("running", (await client.GetDataAsync("/jobs/clean")).Text);
     }
 
     [Fact]

@@ -23,15 +23,15 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         Assert.NotEqual("0\n", await shell.RunAsync("id -u"));
         Assert.Empty(await shell.RunAsync("! type -P sudo java python3 psql gcc git curl"));
 
-        string[] main = _page.NextCommands(2);
+        string[] main = _page.NextCommands(3);
         server.Start(main[0]);
         await server.ExpectAsync(Started, BareMachine.Timeout);
-        await TestAsync(shell, main[1]);
+        await shell.RunAsync(main[1]);
+        await TestAsync(shell, main[2]);
+        Assert.Equal("running\n", await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2));
+        Assert.Equal("version 1\n", await RunProgramAsync(shell, "csharp", _page.Inline("first.cs"), commands: 1));
         // ReadmeTests in Client.Tests compare the scheduler's lines and the Compose commands with pages that other tests run.
         _page.Next("csharp");
-        Assert.All(_page.NextCommands(5), static command => Assert.StartsWith("docker compose ", command));
-        _page.Next("mermaid");
-        Assert.Equal("run 0\n", await RunProgramAsync(shell, "csharp", _page.Inline("first.cs"), commands: 1));
 
         Assert.Contains("zookeeper", await shell.RunAsync(_page.NextCommands(4)));
 
@@ -45,7 +45,8 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         Assert.Equal("from ZooKeeper", (await shell.RunAsync($"coordination get /old --servers {zooKeeper.HostAndPort}")).Trim());
         await replaced.InterruptAsync();
 
-        Assert.Equal("running\n", await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2));
+        Assert.All(_page.NextCommands(3), static command => Assert.StartsWith("docker compose ", command));
+        _page.Next("mermaid");
 
         await OperateAsync(shell);
         _page.AssertEnd();
@@ -97,7 +98,7 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         string[] commands = _page.NextCommands(5);
         Assert.Contains("standalone", await shell.RunAsync(commands[0]));
         await shell.RunAsync(commands[1..^1]);
-        Assert.Equal("jobs\nlocks\nworkers\nzookeeper\n", await shell.RunAsync("coordination ls /"));
+        Assert.Equal("hello\njobs\nlocks\nworkers\nzookeeper\n", await shell.RunAsync("coordination ls /"));
         await shell.RunAsync(commands[^1]);
         Assert.Equal("host=db1", (await shell.RunAsync("coordination get /shop/db")).Trim());
         Assert.StartsWith("HTTP/1.1 401", await BrowseAsync(shell, "GET /"));
