@@ -22,7 +22,6 @@ x-environment: &environment
   COORDINATION_ENSEMBLE: 1=silo1-inner:2888,2=silo2-inner:2888,3=silo3-inner:2888
   # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
   COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-}
-  # If it is empty, only an ensemble that this file has started with empty volumes uses value files.
   COORDINATION_VALUE_FILES: ${COORDINATION_VALUE_FILES:-}
   # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
   SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
@@ -46,10 +45,6 @@ services:
       - certificates:/certificates
       - client:/client
       - secrets:/secrets
-      # Only to see whether this is a new installation.
-      - data1:/data/1:ro
-      - data2:/data/2:ro
-      - data3:/data/3:ro
 
   silo1:
     <<: *silo

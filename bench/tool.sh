@@ -8,7 +8,7 @@ tool=src/Tool/bin/Release/net10.0/coordination
 silo=127.0.0.1:22911 zookeeper=127.0.0.1:22811
 export COORDINATION_SERVERS=$silo
 superuser=(--digest super:secret)
-silo_options=(--client-port 22911 --http-port 0 --value-files true --super-digest super:lK75jTNcA+U9vtVEw5vB51mj/w4=)
+silo_options=(--client-port 22911 --http-port 0 --super-digest super:lK75jTNcA+U9vtVEw5vB51mj/w4=)
 
 is_open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 for port in 22811 22812 22813 22911; do

@@ -19,7 +19,6 @@ if [ "${COORDINATION_CLIENT_ADDRESS-0.0.0.0}" = 0.0.0.0 ]; then
 fi
 
 [ ! -e /secrets/database ] || export PGPASSWORD="${PGPASSWORD:-$(cat /secrets/database)}"
-[ ! -e /secrets/value-files ] || export COORDINATION_VALUE_FILES="${COORDINATION_VALUE_FILES:-$(cat /secrets/value-files)}"
 
 if [ -z "${COORDINATION_SUPER_DIGEST:-}" ] && [ "${COORDINATION_DIGEST_ALGORITHM:-SHA1}" = SHA1 ]; then
   login=$(cat "$SILO_SUPERUSER_FILE") || exit 1

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Fills the volumes of a Compose file before its silos start: the certificates, and the passwords in /secrets.
-# $1 is the mode: postgresql, with the database's volume at /database, or ensemble, with the servers' volumes in /data.
+# $1 is the mode: postgresql, with the database's volume at /database, or ensemble.
 set -eu
 umask 077
 silo_user=1654
@@ -42,14 +42,9 @@ prepare_database() {
   store database "$password"
 }
 
-# Value files change the data folder for scripts, so an ensemble with data must ask for them.
-prepare_ensemble() {
-  if are_empty /data/*; then store value-files true; fi
-}
-
 case ${1:-} in
   postgresql) prepare_database ;;
-  ensemble) prepare_ensemble ;;
+  ensemble) ;;
   *) fail "the mode is '${1:-}', but must be postgresql or ensemble" ;;
 esac
 if [ ! -s /secrets/superuser ]; then

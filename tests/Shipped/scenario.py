@@ -107,7 +107,7 @@ def ensemble() -> None:
     follow(START)
     check_console()
     check_exposure([2888, 8080, 11111])
-    expect_equal("true", read_variable("COORDINATION_VALUE_FILES"))
+    expect_equal("", read_variable("COORDINATION_VALUE_FILES"))
     follow("rm --stop")
     follow("volume rm")
     run("docker compose up -d --no-recreate")
