@@ -5,7 +5,7 @@ using Coordination.Storage.Values;
 
 namespace Coordination.Hosting;
 
-/// <summary>Without <c>--value-files</c>, it moves their bodies back into log.db, and says if the option would help.</summary>
+/// <summary>Without <c>--value-files</c>, it moves their bodies back into log.db.</summary>
 /// <remarks>It outlives the restarts of a silo, since a transfer can replace the log in the middle of the way back.</remarks>
 internal sealed partial class ValueFileKeeper
 {
@@ -15,7 +15,6 @@ internal sealed partial class ValueFileKeeper
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(2);
 
     private bool _isMoving;
-    private bool _hasHinted;
 
     public void Start(IDataStore store, SiloTasks tasks)
     {
@@ -34,15 +33,6 @@ internal sealed partial class ValueFileKeeper
             var task = tasks.Get<BackgroundTasks>().Get("move of the value files into log.db");
             tasks.RunOnce(stopping => MoveBackAsync(folder, store.Description, task, logger, stopping));
         }
-        if (!isDeclined && !_hasHinted)
-            tasks.RunOnce(stopping => HintAsync(folder, logger, stopping));
-    }
-
-    private async Task HintAsync(IValueFileStore folder, ILogger logger, CancellationToken stopping)
-    {
-        await folder.ValueFilesWouldPay.WaitAsync(stopping);
-        _hasHinted = true;
-        LogValueFilesWouldPay(logger);
     }
 
     private async Task MoveBackAsync(
@@ -78,10 +68,6 @@ internal sealed partial class ValueFileKeeper
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Ignoring --value-files: with --database, the log is not in a data folder")]
     private static partial void LogValueFilesIgnored(ILogger logger);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "This silo's large writes would need less disk bandwidth with "
-        + "--value-files true. Programs that read or copy log.db then need its value files, too")]
-    private static partial void LogValueFilesWouldPay(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Moving the bodies of value files back into log.db of {Folder}, "
         + "because --value-files is not true")]

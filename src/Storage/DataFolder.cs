@@ -65,8 +65,6 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     public bool AllowsReferences => _log.AllowsReferences;
 
-    public Task ValueFilesWouldPay => _log.ValueFilesWouldPay;
-
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken)
     {
         long size = _space.MeasureFiles();

@@ -29,8 +29,6 @@ internal sealed class EnsembleStore(
 
     public bool AllowsReferences => files.Folder.AllowsReferences;
 
-    public Task ValueFilesWouldPay => files.Folder.ValueFilesWouldPay;
-
     /// <summary>The committed servers and silos.</summary>
     public EnsembleState State => gate.Read(static member => member.Log.CommittedState!);
 

@@ -6,9 +6,6 @@ internal interface IValueFileStore
     /// <summary>Whether the log has the format for references, which earlier versions reject.</summary>
     bool AllowsReferences { get; }
 
-    /// <summary>Completes when so many appends were large that value files are worth a hint.</summary>
-    Task ValueFilesWouldPay { get; }
-
     /// <summary>Does one step of the way back to a log without value files.</summary>
     /// <returns>Whether earlier versions can open the log now.</returns>
     /// <exception cref="LogUnavailableException">There is no room, or a file cannot be opened. A retry may succeed.</exception>

@@ -29,8 +29,6 @@ internal sealed class LogValues(SqliteDatabase database, LogReader reader, Failu
 
     public bool AllowsReferences => _tables.Exist;
 
-    public Task WouldPay => _choice.WouldPay;
-
     public bool HasStaged => _staged.Count > 0;
 
     /// <summary>Finds the files, and changes none. The log is verified and durable.</summary>

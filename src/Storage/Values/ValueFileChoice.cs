@@ -12,15 +12,9 @@ internal sealed class ValueFileChoice(ValueFileOptions options)
     private const int BytesPerMillisecond = 160 << 10;
     private const double MinFlushMilliseconds = (double)MinAppendLength / BytesPerMillisecond;
     private const double MaxFlushGrowth = 1.02;
-    private const long BytesForHint = 64 << 20;
 
-    private readonly TaskCompletionSource _wouldPay = new(TaskCreationOptions.RunContinuationsAsynchronously);
     // About the shortest recent commit. Longer ones have waited for a processor, or for other writes.
     private double _flushMilliseconds = 2;
-    private long _missedBytes;
-
-    /// <inheritdoc cref="IValueFileStore.ValueFilesWouldPay"/>
-    public Task WouldPay => _wouldPay.Task;
 
     /// <summary>Returns the rows of an append whose bodies belong into a value file.</summary>
     public IReadOnlyList<LogRow> Choose(IReadOnlyList<LogRow> rows)
@@ -30,14 +24,9 @@ internal sealed class ValueFileChoice(ValueFileOptions options)
         long bytes = LargeBytesOf(rows);
         // Several rows show that writes are queued. Those that arrive during the second flush then share the next append.
         double threshold = _flushMilliseconds * BytesPerMillisecond / (rows.Count > 1 ? 2 : 1);
-        if (bytes < Math.Clamp(threshold, MinAppendLength, MaxThreshold))
+        if (!options.IsEnabled || bytes < Math.Clamp(threshold, MinAppendLength, MaxThreshold))
             return [];
-        if (options.IsEnabled)
-            return [.. rows.Where(static row => row.Body.Length >= MinBodyLength)];
-        _missedBytes += bytes;
-        if (_missedBytes >= BytesForHint)
-            _wouldPay.TrySetResult();
-        return [];
+        return [.. rows.Where(static row => row.Body.Length >= MinBodyLength)];
     }
 
     /// <summary>Learns the time of a flush from the transaction of an append.</summary>

@@ -30,18 +30,9 @@ public sealed class ValueFileChoiceTests
         Assert.Single(choice.Choose([Row(400)]));
     }
 
-    [Theory]
-    [InlineData(100, 10_000, false)]
-    [InlineData(1024, 63, false)]
-    [InlineData(1024, 64, true)]
-    public void Hint_needs_many_appends_that_would_gain(int kilobytes, int appends, bool isDue)
-    {
-        var choice = new ValueFileChoice(ValueFileOptions.Off);
-        LogRow[] rows = [Row(kilobytes)];
-        for (int i = 0; i < appends; i++)
-            Assert.Empty(choice.Choose(rows));
-        Assert.Equal(isDue, choice.WouldPay.IsCompleted);
-    }
+    [Fact]
+    public void No_row_is_chosen_without_the_option() =>
+        Assert.Empty(new ValueFileChoice(ValueFileOptions.Off).Choose([Row(4096)]));
 
     private static LogRow Row(int kilobytes) => new(1, 1, 1, new byte[kilobytes << 10], Checksum: 0);
 }

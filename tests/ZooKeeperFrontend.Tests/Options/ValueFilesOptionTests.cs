@@ -3,7 +3,6 @@ namespace Coordination.ZooKeeperFrontend.Tests.Options;
 [Trait("Length", "long")]
 public sealed class ValueFilesOptionTests
 {
-    private const string Hint = "would need less disk bandwidth with --value-files true";
     private const string Report = "needs no value files";
 
     [SiloFact(Timeout = 180_000)]
@@ -19,14 +18,12 @@ public sealed class ValueFilesOptionTests
     }
 
     [SiloFact(Timeout = 180_000)]
-    public async Task Silo_suggests_value_files_uses_them_and_returns()
+    public async Task Silo_uses_value_files_only_with_the_option()
     {
         // Large enough for a value file on any disk.
         byte[] data = new byte[2 << 20];
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--jute-max-buffer", "4000000"] });
-        await CreateAsync("plain", 40);
-        await silo.ExpectOutputAsync(Hint);
-        Assert.Equal(1, silo.Output.AsSpan().Count(Hint));
+        await CreateAsync("plain", 3);
         Assert.DoesNotContain(Report, silo.Output);
         Assert.Empty(Files());
 
