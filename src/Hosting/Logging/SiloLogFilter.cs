@@ -11,6 +11,7 @@ internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops)
 {
     // Its messages list all silos, including those that have left, whatever their subject is.
     private const string MembershipTable = "Orleans.Runtime.MembershipService.MembershipTableManager";
+    private const string Reminders = "Orleans.Runtime.ReminderService.LocalReminderService";
 
     private static readonly string[] _messaging =
         ["Orleans.Messaging", "Orleans.Runtime.Messaging", "Orleans.Runtime.CallbackData"];
@@ -18,6 +19,9 @@ internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops)
     protected override bool IsPlanned(string category, string message, Exception? failure)
     {
         if (stops.LacksTable)
+            return true;
+        // A server that has left its ensemble has no log any more, and the reminders can notice that before the membership does.
+        if (stops.IsStopping && category == Reminders && failure?.GetBaseException() is LogUnavailableException)
             return true;
         if (!CanFollowStop(failure) || category == MembershipTable)
             return false;

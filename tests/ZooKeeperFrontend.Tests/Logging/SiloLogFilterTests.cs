@@ -56,6 +56,16 @@ public sealed class SiloLogFilterTests
     }
 
     [Fact]
+    public void Reminders_that_cannot_be_read_are_no_error_during_the_stop()
+    {
+        const string Reminders = "Orleans.Runtime.ReminderService.LocalReminderService";
+        var failure = new Storage.LogUnavailableException("no leader");
+        Assert.Equal(LogLevel.Error, Write(Reminders, "Failed to read rows", failure).Level);
+        _stops.BeginStop();
+        Assert.Equal(LogLevel.Debug, Write(Reminders, "Failed to read rows", failure).Level);
+    }
+
+    [Fact]
     public void Own_stop_hides_lost_messages_but_no_defect()
     {
         _stops.BeginStop();
