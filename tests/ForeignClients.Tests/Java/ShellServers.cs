@@ -3,6 +3,8 @@ namespace Coordination.ForeignClients.Tests.Java;
 /// <summary>The server under test, and Apache ZooKeeper beside it, both new and with the same history.</summary>
 public sealed class ShellServers : IAsyncLifetime
 {
+    private static readonly Dictionary<string, string> s_enforcesQuotas = new() { ["COORDINATION_ENFORCE_QUOTA"] = "true" };
+
     private SiloProcess? _underTest;
     private SiloProcess? _zooKeeper;
 
@@ -12,7 +14,8 @@ public sealed class ShellServers : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _underTest = await SiloProcess.StartAsync();
+        // The tests' ZooKeeper has this setting, too. Without it, a silo answers with an error that older clients know.
+        _underTest = await SiloProcess.StartAsync(new SiloOptions { Environment = s_enforcesQuotas });
         _zooKeeper = await SiloProcess.StartAsync(new SiloOptions
         {
             Command = ApacheZooKeeper.Command,
