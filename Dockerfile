@@ -1,10 +1,10 @@
 # A silo and the command-line tool. Small, and not as root: the client port is 2181, health and metrics are on 127.0.0.1:8080.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN sh docker/publish.sh /image linux-musl
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-alpine
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-alpine
 LABEL org.opencontainers.image.title=Coordination org.opencontainers.image.version=0.8.0
 # krb5-libs is for logins with Kerberos, tini for entrypoint.sh, and tzdata for the time zones of `coordination cron`.
 RUN apk add --no-cache krb5-libs tini tzdata && mkdir /data && chown "$APP_UID" /data

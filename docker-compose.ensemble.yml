@@ -36,7 +36,7 @@ x-environment: &environment
 services:
   certificates:
     # The image that builds the silos; it has openssl.
-    image: mcr.microsoft.com/dotnet/sdk:10.0
+    image: mcr.microsoft.com/dotnet/sdk:11.0
     network_mode: none
     command: ["sh", "/scripts/prepare.sh", "ensemble"]
     volumes:

@@ -24,7 +24,7 @@ from comparison.steps import Line, Step, plan_steps
 from publish import RECORD, publish
 from queues import CURATOR
 
-PROGRAMS = (ROOT / SILO, CLIENT, ROOT / "src/Tool/bin/Release/net10.0/coordination")
+PROGRAMS = (ROOT / SILO, CLIENT, ROOT / "src/Tool/bin/Release/net11.0/coordination")
 
 
 def check_prerequisites() -> None:

@@ -15,7 +15,7 @@ from comparison.machine import PROFILES, ROOT, Failure, Machine
 from comparison.servers import SILO, Silos
 
 # No request makes a silo collect its garbage, so the tests' HeapProbe runs in its process.
-PROBE = ROOT / "tests/Testing/bin/Release/net10.0/Coordination.TestSupport.dll"
+PROBE = ROOT / "tests/Testing/bin/Release/net11.0/Coordination.TestSupport.dll"
 RUNS = 3
 ZNODES = 500_000
 VALUE = bytes(128)

@@ -4,7 +4,7 @@
 # The variable ZNODES replaces the size of the tree.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-tool=src/Tool/bin/Release/net10.0/coordination
+tool=src/Tool/bin/Release/net11.0/coordination
 silo=127.0.0.1:22911 zookeeper=127.0.0.1:22811
 export COORDINATION_SERVERS=$silo
 superuser=(--digest super:secret)

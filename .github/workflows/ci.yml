@@ -48,7 +48,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Run the README's first command and its .NET example
         shell: bash
         run: .ci/readme

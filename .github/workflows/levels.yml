@@ -42,7 +42,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - if: matrix.level != 'short'
         uses: mamba-org/setup-micromamba@v3
       - run: .ci/run ${{ matrix.level }}

@@ -86,7 +86,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: azure/setup-helm@v5
       - run: deploy/release.sh "$RUNNER_TEMP/release"
       # Before the release, so that the job can run again if the registry fails.

@@ -5,7 +5,7 @@ import threading
 
 from .machine import ROOT, Failure, Machine
 
-CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.dll"
+CLIENT = ROOT / "bench/Client/bin/Release/net11.0/Coordination.Client.Benchmark.dll"
 # In addition to the length of a load.
 MAX_EXTRA_SECONDS = 180
 

@@ -18,7 +18,7 @@ WITH_DATABASE = ("postgres", "standby")
 VOTERS = 3
 # Further servers start one after the other, because a silo that gets too little CPU time loses its lease.
 MAX_CONCURRENT_STARTS = 5
-SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
+SILO = "src/Silo/bin/Release/net11.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
     netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
 # A variable, because builds without the log grain would reject the option.

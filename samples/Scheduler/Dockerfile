@@ -1,10 +1,10 @@
 # A node of the sample scheduler, for docker-compose.yml. The context is the root of the repository.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN dotnet publish samples/Scheduler -c Release -p:UseAppHost=false -p:NodeOnly=true -o /scheduler
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-alpine
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-alpine
 RUN mkdir /results && chown "$APP_UID" /results
 COPY --from=build /scheduler /scheduler
 USER $APP_UID

@@ -14,7 +14,7 @@ internal static class Programs
     /// <param name="ports">Its ports.</param>
     public static ProcessStartInfo Silo(string folder, SiloPorts ports)
     {
-        // samples/Scheduler/bin/Release/net10.0, and beside it src/Silo/bin/Release/net10.0.
+        // samples/Scheduler/bin/Release/net11.0, and beside it src/Silo/bin/Release/net11.0.
         string here = AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar);
         var bin = new DirectoryInfo(here);
         while (bin.Name != "bin")

@@ -40,7 +40,6 @@ internal static class ConnectionSettings
         settings.Pooling = true;
         settings.MinPoolSize = 0;
         settings.MaxPoolSize = 1;
-        settings.Multiplexing = false;
         // A reset would discard the SessionSettings.
         settings.NoResetOnClose = true;
         settings.SearchPath = null;
@@ -75,7 +74,6 @@ internal static class ConnectionSettings
             (!given.Pooling, "Pooling", ownPools),
             (given.MinPoolSize > 0, "Minimum Pool Size", ownPools),
             (Has("Maximum Pool Size"), "Maximum Pool Size", ownPools),
-            (given.Multiplexing, "Multiplexing", ownPools),
             (Has("No Reset On Close") && !given.NoResetOnClose, "No Reset On Close", ownPools),
             (given.TargetSessionAttributes is "standby" or "prefer-standby" or "read-only", "Target Session Attributes", primary),
             (given.LoadBalanceHosts, "Load Balance Hosts", primary),

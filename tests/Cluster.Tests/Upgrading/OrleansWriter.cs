@@ -23,7 +23,7 @@ internal sealed class OrleansWriter : IAsyncDisposable
     private OrleansWriter(ProcessStartInfo program, string name)
     {
         _name = name;
-        _run = ClientProgram.RunAsync(program, "dotnet-sdk-10.0", s_maxRun, HandleLine, _ending.Token);
+        _run = ClientProgram.RunAsync(program, "dotnet-sdk-11.0", s_maxRun, HandleLine, _ending.Token);
     }
 
     /// <summary>The lock that it holds until it stops.</summary>

@@ -33,6 +33,8 @@ internal static class ReleasedBuild
         "-p:UseSharedCompilation=true", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
         "-p:GenerateDocumentationFile=false", "-p:CompileReadyToRun=true", "-p:NuGetAudit=false",
         "-p:SatelliteResourceLanguages=en",
+        // The release was written for .NET 10. It is built for that version, and runs on the present runtime.
+        "-p:LangVersion=14", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major",
     ];
 
     private static readonly TimeSpan s_maxBuild = TimeSpan.FromMinutes(20);
@@ -81,6 +83,7 @@ internal static class ReleasedBuild
         await RunAsync(
             new ProcessStartInfo("git", ["archive", "--output", archive, commit]) { WorkingDirectory = RepositoryRoot.Path });
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
+        File.Delete(Path.Combine(folder, "global.json"));
         foreach (string file in client)
             File.Copy(file, Path.Combine(folder, ClientProject, Path.GetFileName(file)), overwrite: true);
     }

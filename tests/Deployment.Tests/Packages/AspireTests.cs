@@ -108,7 +108,7 @@ public sealed class AspireTests(PackedLibraries packages)
             <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>
               <ItemGroup>
@@ -121,7 +121,7 @@ public sealed class AspireTests(PackedLibraries packages)
             """);
         await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build Scheduler\ndotnet build AppHost");
 
-        const string Run = "dotnet bin/Debug/net10.0/AppHost.dll";
+        const string Run = "dotnet bin/Debug/net11.0/AppHost.dll";
         string first = await packages.Machine.RunWithNewPackagesAsync(appHost, Run);
         Assert.Contains("before the link: Unauthorized", first);
         Assert.Matches("runs-1-reminders-1.*scheduled", first);

@@ -51,7 +51,7 @@ public sealed class PackageTests(PackedLibraries packages)
     {
         using var package = ZipFile.OpenRead(Directory.GetFiles(packages.Folder, "Coordination.Embedded.*").Single());
         foreach (string project in s_serverProjects)
-            Assert.Contains(package.Entries, entry => entry.FullName == $"lib/net10.0/Coordination.{project}.dll");
+            Assert.Contains(package.Entries, entry => entry.FullName == $"lib/net11.0/Coordination.{project}.dll");
         var dependencies = Specification(package).Where(static element => element.Name.LocalName == "dependency")
             .Select(static element => element.Attribute("id")!.Value);
         var references = s_serverProjects.SelectMany(static project =>

@@ -33,7 +33,7 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
     public Func<string, string> ChooseVersion { get; init; } = VersionOf;
 
     /// <summary>The compiled program, relative to the folder above its project.</summary>
-    public string Assembly => $"{Name}/bin/{BuiltProgram.Configuration}/net10.0/{Name}.dll";
+    public string Assembly => $"{Name}/bin/{BuiltProgram.Configuration}/net11.0/{Name}.dll";
 
     public static async Task<ReadmeProgram> ReadAsync(string page)
     {
@@ -69,7 +69,7 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>

@@ -131,9 +131,9 @@ public sealed class ReadmeTests(PackedLibraries packages)
         await UserMachine.RunAsync(
             source,
             $"""
-            git -C '{RepositoryRoot.Path}' archive {ReleasedCommit} | tar -x
+            git -C '{RepositoryRoot.Path}' archive {ReleasedCommit} | tar -x --exclude global.json
             dotnet pack -c Release -o '{feed}' libraries.slnx -p:BuildProjectReferences=true -p:RunAnalyzers=false \
-              -p:ShouldUnsetParentConfigurationAndPlatform=false
+              -p:ShouldUnsetParentConfigurationAndPlatform=false -p:LangVersion=14 -p:TreatWarningsAsErrors=false
             """,
             TimeSpan.FromMinutes(15));
         return await packages.CreateFolderAsync("with-released-packages", feed);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Coordination.Client.Recipes;
 
@@ -133,7 +132,7 @@ internal sealed partial class SampleCluster : IAsyncDisposable
         string[] arguments = command.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
         return new SampleProcess($"copy {copy + 1}", [.. arguments, $"--Coordination:Ensemble={_ensemble}"], () =>
         {
-            var startInfo = BuiltProgram.StartInfo(Path.Combine(_project, "bin/Debug/net10.0/OrleansCluster.dll"));
+            var startInfo = BuiltProgram.StartInfo(Path.Combine(_project, "bin/Debug/net11.0/OrleansCluster.dll"));
             startInfo.WorkingDirectory = _project;
             startInfo.Environment["DOTNET_gcServer"] = _hasServerGC ? "1" : "0";
             return startInfo;

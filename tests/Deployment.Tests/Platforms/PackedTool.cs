@@ -19,7 +19,7 @@ public sealed class PackedTool : IAsyncLifetime
 
     public string Package => Directory.GetFiles(_folder.Path, "*.nupkg").Single();
 
-    public string Assembly => _folder.Combine("tools/net10.0/any/coordination.dll");
+    public string Assembly => _folder.Combine("tools/net11.0/any/coordination.dll");
 
     public async Task InitializeAsync()
     {

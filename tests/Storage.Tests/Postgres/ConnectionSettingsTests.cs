@@ -12,7 +12,6 @@ public sealed class ConnectionSettingsTests
     [InlineData("Pooling=false", "Pooling")]
     [InlineData("MinPoolSize=1", "Minimum Pool Size")]
     [InlineData("Maximum Pool Size=100", "Maximum Pool Size")]
-    [InlineData("Multiplexing=true", "Multiplexing")]
     [InlineData("No Reset On Close=false", "No Reset On Close")]
     [InlineData("Target Session Attributes=prefer-standby", "Target Session Attributes")]
     [InlineData("Load Balance Hosts=true", "Load Balance Hosts")]

@@ -35,7 +35,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         Array.ForEach([folder, records.Path, $"{isMember}", $"{hasValueFiles}", $"{seed}"], start.ArgumentList.Add);
         foreach (var (name, value) in trace.Environment)
             start.Environment[name] = value;
-        await ClientProgram.RunAsync(start, "dotnet-sdk-10.0", Wait.Timeout);
+        await ClientProgram.RunAsync(start, "dotnet-sdk-11.0", Wait.Timeout);
         return trace.Take();
     }
 

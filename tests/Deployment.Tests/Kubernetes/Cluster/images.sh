@@ -104,7 +104,7 @@ released() {
 }
 
 scheduler() {
-  copy_build samples/Scheduler/bin/Release/net10.0 "$root/scheduler"
+  copy_build samples/Scheduler/bin/Release/net11.0 "$root/scheduler"
   load_dotnet scheduler:1 samples/Scheduler/Dockerfile
 }
 
@@ -129,7 +129,7 @@ END
 # It has the folders, the user and the main variables of the official image. It also has .NET, which the release's archive would
 # bring along: FOLDER/opt/coordination stands in for that archive.
 zookeeper() {
-  copy_build src/Tool/bin/Release/net10.0 "$STATE/opt/coordination"
+  copy_build src/Tool/bin/Release/net11.0 "$STATE/opt/coordination"
   add_system
   add_dotnet
   copy /bin/bash $libraries/libz.so.1
