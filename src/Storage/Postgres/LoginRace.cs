@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
@@ -109,6 +110,12 @@ internal readonly record struct Login(NpgsqlConnection Connection, NpgsqlDataSou
             }
             catch (BalancedSessionException) when (attempt < BalancedAttempts)
             {
+            }
+            catch (NpgsqlException failure) when (
+                failure is PostgresException or { InnerException: AuthenticationException }
+                && PostgresTls.FindRejection(source) is { } rejection)
+            {
+                throw rejection;
             }
         }
     }

@@ -102,17 +102,11 @@ internal sealed class PostgresServers : IAsyncDisposable
     {
         var builder = new NpgsqlDataSourceBuilder(server.ConnectionString);
         configure(builder.ConnectionStringBuilder);
-        PostgresTls.Configure(builder);
         builder.UseLoggerFactory(NoCancelRequests.Instance);
         // The statements need no custom types, and the query for them is subject to the role's timeouts.
         builder.ConfigureTypeLoading(static types => types.EnableTypeLoading(false));
-        if (settings is not null)
-        {
-            builder.UsePhysicalConnectionInitializer(
-                connection => settings.ApplyAsync(connection, Timelines, blocks: true).GetAwaiter().GetResult(),
-                connection => settings.ApplyAsync(connection, Timelines, blocks: false));
-        }
-        var source = builder.Build();
+        var source = PostgresTls.Build(
+            builder, settings is null ? null : (connection, blocks) => settings.ApplyAsync(connection, Timelines, blocks));
         _sources.Add(source);
         return source;
     }
