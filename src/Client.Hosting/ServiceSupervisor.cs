@@ -45,7 +45,7 @@ internal sealed class ServiceSupervisor(IServiceProvider services) : IHostedLife
 
     private static void BeginStop(List<BackgroundService> supervised, bool failureStopsHost)
     {
-        // The host would exit with 0, which a process supervisor takes for a deliberate stop.
+        // A host of version 10 would exit with 0, which a process supervisor takes for a deliberate stop. Later hosts throw.
         bool hasFailed = supervised.Exists(static service => service.ExecuteTask is { IsFaulted: true });
         if (hasFailed && failureStopsHost && Environment.ExitCode == 0)
             Environment.ExitCode = 1;

@@ -15,6 +15,7 @@ internal sealed class Application : IAsyncDisposable
     private readonly IHost _host;
     private readonly Func<Application, string, CancellationToken, Task> _work;
     private readonly ConcurrentDictionary<string, int> _counts = new();
+    private bool _isStopped;
 
     /// <param name="transport">The transport.</param>
     /// <param name="servers">The client ports or the gateways.</param>
@@ -55,14 +56,20 @@ internal sealed class Application : IAsyncDisposable
 
     public Task StartAsync() => Wait.ForAsync(_host.StartAsync());
 
-    public Task StopAsync() => Wait.ForAsync(_host.StopAsync());
+    /// <summary>Stops the host, which throws the failure of a service that has stopped it.</summary>
+    public Task StopAsync()
+    {
+        _isStopped = true;
+        return Wait.ForAsync(_host.StopAsync());
+    }
 
     public Task UntilAsync(Func<bool> condition, string what) => Wait.UntilAsync(
         condition, () => $"timeout while waiting for {what}. The warnings are:\n{string.Join('\n', Log.Warnings.TakeLast(30))}");
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync();
+        if (!_isStopped)
+            await StopAsync();
         await ((IAsyncDisposable)_host).DisposeAsync();
     }
 

@@ -68,8 +68,9 @@ public sealed class ServiceStopTests : IAsyncLifetime
 
         await application.StartAsync();
         await application.UntilAsync(() => application.IsStopping, "the stop");
-        await application.StopAsync();
+        var failure = await Assert.ThrowsAnyAsync<Exception>(application.StopAsync);
 
+        Assert.IsNotType<TimeoutException>(failure);
         Assert.Equal(1, Environment.ExitCode);
     }
 
@@ -81,7 +82,7 @@ public sealed class ServiceStopTests : IAsyncLifetime
 
         await application.StartAsync();
         await application.UntilAsync(() => application.IsStopping, "the stop");
-        await application.StopAsync();
+        await Assert.ThrowsAsync<InvalidOperationException>(application.StopAsync);
 
         Assert.Equal(7, Environment.ExitCode);
     }
