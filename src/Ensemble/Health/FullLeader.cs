@@ -6,18 +6,23 @@ namespace Coordination.Ensemble.Health;
 
 /// <summary>Hands the leadership over if the disk of this member is full, and a majority has room.</summary>
 /// <remarks>A leader with a full disk rejects the growing writes of all silos. Without such a majority that is right: another
-/// leader would accept writes until the members that it needs have exited.</remarks>
+/// leader would accept writes until the members that it needs have exited.
+/// <para>It asks twice, because one cause often fills all disks within a moment. The others may then have given up the rows that a
+/// continuous backup needs, so a handover would break its chain without any benefit.</para></remarks>
 internal sealed class FullLeader(RaftDriver raft, IMemberDisk disk)
 {
     // When the others were asked for their health; null while this member waits.
     private long? _askedAt;
     private long _nextQuestion;
+    // Whether a majority had room at the previous question.
+    private bool _isConfirming;
 
     public void Tick()
     {
         if (raft.Node.Role != NodeRole.Leader || !disk.IsFull)
         {
             _askedAt = null;
+            _isConfirming = false;
         }
         else if (_askedAt is null && raft.Now >= _nextQuestion)
         {
@@ -26,17 +31,22 @@ internal sealed class FullLeader(RaftDriver raft, IMemberDisk disk)
         }
         else if (_askedAt is { } asked && raft.Now - asked >= raft.Options.ElectionTimeout)
         {
-            // The leader accepts no rows during a transfer, so one that fails must not be repeated at once.
-            (_askedAt, _nextQuestion) = (null, raft.Now + raft.RequestTimeout);
-            HandOverIfMajorityHasRoom(asked);
+            _askedAt = null;
+            Decide(asked);
         }
     }
 
-    private void HandOverIfMajorityHasRoom(long asked)
+    private void Decide(long asked)
     {
         var membership = raft.Node.Membership;
         var able = membership.Voters.Where(voter => raft.Health.Find(voter, asked) is { CanLead: true }).ToList();
-        if (able.Count < membership.Quorum)
+        bool hasRoom = able.Count >= membership.Quorum;
+        _isConfirming = hasRoom && !_isConfirming;
+        if (_isConfirming)
+            return;
+        // The leader accepts no rows during a transfer, so one that fails must not be repeated at once.
+        _nextQuestion = raft.Now + raft.RequestTimeout;
+        if (!hasRoom)
             return;
         raft.Node.TransferLeadership(able.MaxBy(voter => raft.Health.Find(voter, asked)?.Priority));
         raft.Drain();
