@@ -143,7 +143,11 @@ public sealed class SharedVolumeTests
         var small = disks.Silos[0];
         await small.TerminateAsync(Wait.Timeout);
         Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
+        await using var client = await disks.ConnectAsync(silo: 1);
+        long missed = (await client.ExistsAsync("/")).Zxid;
         await disks.RewriteAsync(znodes: 40, megabytes: 20, silo: 1);
+        foreach (var running in disks.Silos.Skip(1))
+            await TrimmedLog.UntilItBeginsAfterAsync(running.ClientEndPoint, missed);
         string ballast = disks.AddBallast(0, leftFree: 45 << 20);
 
         small.LaunchAgain();
