@@ -1,3 +1,5 @@
+using Coordination.Migration.Files;
+
 namespace Coordination.Tool;
 
 /// <summary>Opens files and folders, with errors that name the cause and what the user has named.</summary>
@@ -13,10 +15,9 @@ internal static class LocalFiles
     public static string CreateTemporaryFolder(string prefix) =>
         InTemporaryFolder(() => Directory.CreateTempSubdirectory(prefix).FullName);
 
-    /// <summary>Creates a file that only the user can read, and that is deleted when it is closed.</summary>
+    /// <summary>Creates a file that only the user can read, and that disappears with the process.</summary>
     /// <exception cref="ToolException">That is not possible.</exception>
-    public static FileStream CreateTemporaryFile() => InTemporaryFolder(static () => new FileStream(
-        Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, bufferSize: 4096, FileOptions.DeleteOnClose));
+    public static FileStream CreateTemporaryFile() => InTemporaryFolder(TemporaryFile.Create);
 
     /// <summary>Runs an operation on a file.</summary>
     /// <param name="failure">The beginning of the error message.</param>
