@@ -139,7 +139,8 @@ public sealed class SecretTests : IDisposable
         string store = database is not null
             ? $"--database|postgresql://coordination:MARK@127.0.0.1:{database.Port}/postgres"
                 + "?sslpassword=MARK&load_balance_hosts=random"
-            : $"--ensemble|1=127.0.0.1:{FreePort.Take()}|--server-id|1|--ensemble-secret-file|{Write("secret", "MARK MARK")}";
+            : $"--ensemble|1=127.0.0.1:{FreePort.Take()}|--server-id|1|--no-founding|false"
+                + $"|--ensemble-secret-file|{Write("secret", "MARK MARK")}";
         int port = FreePort.Take();
         Write("file", "MARK");
         await using var silo = await SiloProcess.StartAsync(new()
