@@ -21,11 +21,15 @@ internal sealed partial class ContinuousBackup(
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _pauseInStop = TimeSpan.FromSeconds(1);
+    // Meanwhile, a new leader with the same folder deletes incomplete files, and usually continues the chain.
+    private static readonly TimeSpan _pauseAfterLead = TimeSpan.FromSeconds(1);
 
     private readonly ManualResetEventSlim _wakeWriter = new(), _wakeCopier = new();
     private volatile bool _isRunning, _hasLed;
     // Null until this silo stops.
     private volatile LastFile? _lastFile;
+    // The last applied row when another silo had taken the lead; null except in the pause after that.
+    private long? _endOfLead;
 
     public TimeSpan Interval => options.Interval;
 
@@ -77,7 +81,7 @@ internal sealed partial class ContinuousBackup(
     // Returns null if another silo is responsible.
     private Task? RequestLastFile()
     {
-        if (!_isRunning || !IsResponsible)
+        if (!_isRunning || !(IsResponsible || _hasLed))
             return null;
         var file = new LastFile(replica.Tail.Position, new(TaskCreationOptions.RunContinuationsAsynchronously));
         _lastFile = file;
@@ -132,8 +136,12 @@ internal sealed partial class ContinuousBackup(
     private TimeSpan WriteNext(CancellationToken cancellationToken)
     {
         var last = _lastFile;
-        _hasLed = IsResponsible;
-        if (!_hasLed || !ClientWrites.AreIn(replica))
+        bool isResponsible = IsResponsible;
+        if (_hasLed && !isResponsible)
+            return EndLead(cancellationToken);
+        _endOfLead = null;
+        _hasLed = isResponsible;
+        if (!isResponsible || !ClientWrites.AreIn(replica))
         {
             recorder.Suspend();
             last?.Copied.TrySetResult();
@@ -147,6 +155,27 @@ internal sealed partial class ContinuousBackup(
         if (last is { Copied.Task.IsCompleted: false } && recorder.IsCopiedThrough(last.Position, cancellationToken))
             last.Copied.SetResult();
         return _poll;
+    }
+
+    // A follower with a full disk trims rows that no change file has yet. If it then takes the lead, only its predecessor can still
+    // close the gap. That gets one attempt, because a silo that does not lead must not keep rows from its own trim for long.
+    private TimeSpan EndLead(CancellationToken cancellationToken)
+    {
+        if (_endOfLead is not { } position)
+        {
+            _endOfLead = replica.Tail.Position;
+            return _pauseAfterLead;
+        }
+        try
+        {
+            if (recorder.WriteAfterLead(position, cancellationToken))
+                _wakeCopier.Set();
+            return _poll;
+        }
+        finally
+        {
+            _hasLed = false;
+        }
     }
 
     private TimeSpan CopyNext(CancellationToken cancellationToken)

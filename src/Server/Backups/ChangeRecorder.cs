@@ -81,6 +81,18 @@ internal sealed class ChangeRecorder(
         }
     }
 
+    /// <summary>Writes a last file if the folder lacks writes up to a position, at which another silo had taken the lead.</summary>
+    /// <returns>Whether it has written a file.</returns>
+    public bool WriteAfterLead(long position, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            if (_end is null || ChainLink.FindEnd(Review(cancellationToken))?.To >= position)
+                return false;
+            return WriteIfDue(cancellationToken, urgentThrough: position);
+        }
+    }
+
     /// <summary>Whether all writes and all change files up to a position are copied.</summary>
     public bool IsCopiedThrough(long position, CancellationToken cancellationToken)
     {

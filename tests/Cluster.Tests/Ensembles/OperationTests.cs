@@ -83,6 +83,30 @@ public sealed class OperationTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Former_leader_saves_the_writes_of_its_last_interval()
+    {
+        using var backups = new TemporaryDirectory();
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with
+        {
+            Arguments = silo => ["--backup-dir", backups.Combine($"{silo}"), "--backup-changes", "1h"],
+        });
+        string folder = Directory.CreateDirectory(backups.Combine("0")).FullName;
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
+        await ensemble.CreateAsync(0, "/first");
+        await Wait.UntilAsync(() => IsSaved("/first") && Directory.GetFiles(folder, "*.start").Length > 0);
+        await ensemble.CreateAsync(0, "/last");
+        Assert.False(IsSaved("/last"));
+
+        await ensemble.OperateAsync(0, 0, "transfer", "2");
+
+        await Wait.UntilAsync(() => IsSaved("/last"));
+        Assert.DoesNotContain("Cannot write a change file", ensemble.Silos[0].Output);
+
+        bool IsSaved(string path) =>
+            Directory.GetFiles(folder, "*.changes").Any(file => File.ReadAllText(file).Contains(path, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Waiting_server_answers_health_checks()
     {
         int port = FreePort.Take();

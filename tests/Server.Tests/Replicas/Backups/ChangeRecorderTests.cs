@@ -30,6 +30,21 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         Assert.True(Recorder.WriteIfDue(default));
     }
 
+    [Fact]
+    public async Task Former_leader_writes_a_file_only_for_writes_that_its_folder_lacks()
+    {
+        long saved = _service.Replica.Tail.Position;
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        long unsaved = _service.Replica.Tail.Position;
+        Assert.False(Recorder.WriteAfterLead(saved, default));
+        Assert.True(Recorder.WriteAfterLead(unsaved, default));
+
+        await _service.WriteAsync(Writes.Set("/a", "2"));
+        Assert.False(Recorder.WriteAfterLead(unsaved, default));
+        Recorder.Suspend();
+        Assert.False(Recorder.WriteAfterLead(_service.Replica.Tail.Position, default));
+    }
+
     [Theory]
     [InlineData("counter")]
     [InlineData("root")]
