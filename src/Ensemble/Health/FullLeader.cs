@@ -41,9 +41,12 @@ internal sealed class FullLeader(RaftDriver raft, IMemberDisk disk)
         var membership = raft.Node.Membership;
         var able = membership.Voters.Where(voter => raft.Health.Find(voter, asked) is { CanLead: true }).ToList();
         bool hasRoom = able.Count >= membership.Quorum;
-        _isConfirming = hasRoom && !_isConfirming;
-        if (_isConfirming)
+        if (hasRoom && !_isConfirming)
+        {
+            _isConfirming = true;
             return;
+        }
+        _isConfirming = false;
         // The leader accepts no rows during a transfer, so one that fails must not be repeated at once.
         _nextQuestion = raft.Now + raft.RequestTimeout;
         if (!hasRoom)
