@@ -96,6 +96,8 @@ public sealed partial class ValueTests(Servers servers) : ClientTest(servers)
         await Wait.UntilAsync(() => !value.IsStale && value.Current?.Text == "four", "the value is up to date");
         await other.DeleteAsync(path);
         await Wait.UntilAsync(() => value.Current is null, "the value is deleted");
+        // A handler runs after its value is published.
+        await Wait.UntilAsync(() => told.Contains(null), "the deletion is reported");
         Assert.Equal(["one", "two", "three", "three!", "four", null], told);
     }
 
