@@ -8,6 +8,7 @@ using Coordination.Client.Tests.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Newtonsoft.Json;
 using Orleans;
+using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization;
 using Orleans.Storage;
@@ -32,6 +33,8 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
         var application = await StartAsync([], static builder =>
         {
             EmbeddedApplication.AddSilo(builder);
+            // Orleans would remove the recorded silo a week after the recording.
+            builder.Services.Configure<ClusterMembershipOptions>(static options => options.DefunctSiloCleanupPeriod = null);
             // The state names a class of the application's assembly.
             builder.Services.PostConfigure<OrleansJsonSerializerOptions>(
                 static options => options.JsonSerializerSettings.TypeNameHandling = TypeNameHandling.None);
