@@ -30,6 +30,8 @@ internal sealed partial class ContinuousBackup(
     private volatile LastFile? _lastFile;
     // The last applied row when another silo had taken the lead; null except in the pause after that.
     private long? _endOfLead;
+    // The last applied row when this silo stepped down; null while any silo leads.
+    private long? _steppedDownAt;
 
     public TimeSpan Interval => options.Interval;
 
@@ -147,7 +149,10 @@ internal sealed partial class ContinuousBackup(
             last?.Copied.TrySetResult();
             return _poll;
         }
-        if (recorder.WriteIfDue(cancellationToken, urgentThrough: last?.Position ?? 0))
+        // A follower with a full disk trims rows that no change file has yet, and would have to begin a new chain if it were
+        // elected. So a leader that has stepped down, as with a stalled disk, writes its file before the election ends.
+        _steppedDownAt = cluster.Leader is null ? _steppedDownAt ?? replica.Tail.Position : null;
+        if (recorder.WriteIfDue(cancellationToken, urgentThrough: last?.Position ?? _steppedDownAt ?? 0))
         {
             _wakeCopier.Set();
             return TimeSpan.Zero;
@@ -157,8 +162,8 @@ internal sealed partial class ContinuousBackup(
         return _poll;
     }
 
-    // A follower with a full disk trims rows that no change file has yet. If it then takes the lead, only its predecessor can still
-    // close the gap. That gets one attempt, because a silo that does not lead must not keep rows from its own trim for long.
+    // After a handover or a quick election, the new leader may already have trimmed rows that only this silo can still save. That
+    // gets one attempt, because a silo that does not lead must not keep rows from its own trim for long.
     private TimeSpan EndLead(CancellationToken cancellationToken)
     {
         if (_endOfLead is not { } position)
@@ -217,12 +222,17 @@ internal sealed partial class ContinuousBackup(
     {
         if (failure is LogHistoryChangedException)
             LogChangesTrimmed(failure.Message);
-        else
+        else if (_hasLed)
             LogChangesNotWritten(failure);
+        else
+            LogLastFileNotWritten(failure);
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot write a change file; retrying")]
     private partial void LogChangesNotWritten(Exception e);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Cannot write a change file; leaving its writes to the new leader")]
+    private partial void LogLastFileNotWritten(Exception e);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot copy a change file: {Cause}")]
     private partial void LogChangesNotCopied(string cause);

@@ -82,8 +82,10 @@ public sealed class OperationTests(ITestOutputHelper output)
             FindBackups("*.changes").Any(file => File.ReadAllText(file).Contains(path, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Former_leader_saves_the_writes_of_its_last_interval()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Former_leader_saves_the_writes_of_its_last_interval(bool hasSuccessor)
     {
         using var backups = new TemporaryDirectory();
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with
@@ -97,7 +99,10 @@ public sealed class OperationTests(ITestOutputHelper output)
         await ensemble.CreateAsync(0, "/last");
         Assert.False(IsSaved("/last"));
 
-        await ensemble.OperateAsync(0, 0, "transfer", "2");
+        if (hasSuccessor)
+            await ensemble.OperateAsync(0, 0, "transfer", "2");
+        else
+            await Task.WhenAll(ensemble.Silos.Skip(1).Select(static silo => silo.KillAsync()));
 
         await Wait.UntilAsync(() => IsSaved("/last"));
         Assert.DoesNotContain("Cannot write a change file", ensemble.Silos[0].Output);
