@@ -26,7 +26,7 @@ internal static partial class ServerOptions
     private static readonly (string Category, LogLevel Level)[] _logLevels =
     [
         ("Default", LogLevel.Trace), ("Microsoft", LogLevel.Warning), ("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error),
-        ("Orleans", LogLevel.Error), ("Polly", LogLevel.Warning),
+        ("Orleans", LogLevel.Error), ("Polly", LogLevel.None),
     ];
 
     public static bool HasServerId(IConfiguration section) => section.GetChildren().Any(

@@ -73,6 +73,8 @@ public sealed class KillTests(ITestOutputHelper output)
             await cluster.Silos[victim].StartAgainAsync();
         }
         output.WriteLine(await load.VerifyAsync());
+        // Orleans reports a failed placement itself, so the messages about each of its attempts would only hide the others.
+        Assert.DoesNotContain("Polly[", cluster.Output);
         gaps.Sort();
         Timing.ExpectAtMost(gaps[gaps.Count / 2], s_maxMedianGap);
         Timing.ExpectAtMost(gaps[^1], s_maxGap);
