@@ -125,8 +125,8 @@ public sealed class ReadmeTests(PackedLibraries packages)
     {
         string source = Directory.CreateDirectory(Path.Combine(packages.Machine.Folder, "released-source")).FullName;
         string feed = Path.Combine(packages.Machine.Folder, "released-packages");
-        string projects = string.Concat(s_libraries.Select(
-            static name => $"""<Project Path="src/{name}/Coordination.{name}.csproj" />"""));
+        string projects = string.Concat(s_libraries.Select(static name => $"Coordination.{name}").Select(
+            static id => $"""<Project Path="{ReadmeProgram.FolderOf(id)}/{id}.csproj" />"""));
         await File.WriteAllTextAsync(Path.Combine(source, "libraries.slnx"), $"<Solution>{projects}</Solution>");
         await UserMachine.RunAsync(
             source,
