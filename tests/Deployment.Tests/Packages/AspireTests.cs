@@ -119,7 +119,14 @@ public sealed class AspireTests(PackedLibraries packages)
               </ItemGroup>
             </Project>
             """);
-        await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build Scheduler\ndotnet build AppHost");
+        // An AppHost takes the program that starts its resources from Aspire's CLI.
+        await packages.Machine.RunWithNewPackagesAsync(folder, $"""
+            dotnet tool install Aspire.Cli --version {aspire} --tool-path cli
+            export PATH="$PWD/cli:$PATH" ASPIRE_HOME="$PWD/home" ASPIRE_CLI_TELEMETRY_OPTOUT=1
+            dotnet build Shop
+            dotnet build Scheduler
+            dotnet build AppHost
+            """);
 
         const string Run = "dotnet bin/Debug/net11.0/AppHost.dll";
         string first = await packages.Machine.RunWithNewPackagesAsync(appHost, Run);
