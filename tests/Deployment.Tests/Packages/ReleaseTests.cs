@@ -62,7 +62,7 @@ public sealed class ReleaseTests : IDisposable
         int port = FreePort.Take(), http = FreePort.Take();
         string[] serve = ["serve", $"--client-port={port}", $"--http-port={http}", "--gateway-port=0", "--data-dir"];
         string[] get = ["get", "/jobs/report", "--servers", $"127.0.0.1:{port}"];
-        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/first"])))
+        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/first", .. SiloOptions.AnonymousConsole])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
             string program = (await DocumentationPage.ReadCodeAsync("README.md"))["python"].Single().Replace("2181", $"{port}");
