@@ -95,7 +95,7 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
     {
         // On a disk without a free byte, each file may need the space that the other one returns.
         bool isCheckpointDone = Attempt(() => checkpoint?.TruncateWal());
-        Attempt(() => log.Shrink(maxCopied, MinUnusedInLog));
+        Attempt(() => log.Shrink(maxCopied, MinUnusedInLog, MayHaveRoom));
         if (!isCheckpointDone)
             Attempt(() => checkpoint?.TruncateWal());
     }
@@ -121,6 +121,19 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
         catch (Exception failure) when (failure is LogUnavailableException or ObjectDisposedException)
         {
             return false;
+        }
+    }
+
+    private bool MayHaveRoom(long bytes)
+    {
+        try
+        {
+            var space = DiskSpace.Measure(folder, logFile: null);
+            return !space.IsKnown || space.Available >= bytes;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return true;
         }
     }
 

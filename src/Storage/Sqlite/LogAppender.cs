@@ -188,8 +188,9 @@ internal sealed class LogAppender : IDisposable
     /// <summary>Returns the space of spare value files, of trimmed rows and of the WAL to the file system.</summary>
     /// <param name="maxCopied">The file shrinks only if its rows have at most this many bytes.</param>
     /// <param name="minUnused">It must also have this many unused bytes.</param>
+    /// <param name="canGrow">Returns whether the disk has room for so many further bytes; null if that is unknown.</param>
     /// <exception cref="LogUnavailableException">The disk has no room for that.</exception>
-    public void Shrink(long maxCopied, long minUnused)
+    public void Shrink(long maxCopied, long minUnused, Func<long, bool>? canGrow)
     {
         Values.DeleteSpares();
         // The rows are copied first, since the WAL can contain trimmed ones for which the file has no room.
@@ -209,7 +210,14 @@ internal sealed class LogAppender : IDisposable
         {
             // The next call finds an empty WAL.
         }
-        Values.Write(() => FileSpace.TruncateWal(_database));
+        // A copy of the WAL that fails halfway keeps the space that it has taken. That can be the last room in which the
+        // checkpoint could advance. No further row could then be trimmed, and the disk would stay full.
+        Values.Write(() =>
+        {
+            long growth = FileSpace.ReadGrowth(_database);
+            if (growth == 0 || canGrow?.Invoke(growth) != false)
+                FileSpace.TruncateWal(_database);
+        });
     }
 
     /// <inheritdoc cref="IValueFileStore.MoveValuesBack"/>

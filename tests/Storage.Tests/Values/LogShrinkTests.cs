@@ -46,6 +46,23 @@ public sealed class LogShrinkTests : ValueLogTest
     }
 
     [Fact]
+    public async Task Shrinking_begins_no_copy_of_the_WAL_that_cannot_fit()
+    {
+        await ReopenAsync(ValueFileOptions.Off);
+        await AppendAsync([2 * Megabyte]);
+        long before = LengthOfFile();
+
+        Log.Shrink(maxCopied: Megabyte, minUnused: Megabyte, canGrow: static bytes => bytes <= Megabyte);
+        Assert.Equal(before, LengthOfFile());
+
+        Log.Shrink(maxCopied: Megabyte, minUnused: Megabyte, canGrow: static bytes => bytes <= 3 * Megabyte);
+        Assert.InRange(LengthOfFile(), 2 * Megabyte, 3 * Megabyte);
+        AssertRows();
+
+        long LengthOfFile() => new FileInfo(PathOf(LogFile.Name)).Length;
+    }
+
+    [Fact]
     public async Task Reader_keeps_its_rows_while_the_log_shrinks()
     {
         await ReopenAsync(ValueFileOptions.Off);
