@@ -4,6 +4,9 @@ namespace Coordination.Storage;
 /// calls.</summary>
 internal interface ILogCleaner
 {
+    /// <summary>Measures the paths and the data of the tree that clients see. The checkpoint can be behind that tree.</summary>
+    long MeasureTree();
+
     /// <summary>Advances the checkpoint without a pause, and without waiting for an append.</summary>
     /// <returns>False if it has failed.</returns>
     Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken);

@@ -12,6 +12,9 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     private (long Size, long Available)? _reported;
     private long _tree;
     private long _unusedInCheckpoint;
+    // The bytes of deletions that clients see, and that the checkpoint lacks.
+    private long _deleted;
+    private long _deletedDuringCleanup;
     private long _lag;
     private long _history;
     private long _trimmed;
@@ -130,6 +133,23 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
         (_tree, _unusedInCheckpoint) = (_tree - (50 * Megabyte), 50 * Megabyte);
 
         Assert.False(_margin.Measure().IsFull);
+    }
+
+    [Theory]
+    [InlineData(50, false)]
+    [InlineData(1, true)]
+    public async Task Next_cleanup_decides_after_deletions_that_the_checkpoint_lacks(long deleted, bool becomesFull)
+    {
+        (_tree, _deletedDuringCleanup) = (Volume - (20 * Megabyte), deleted * Megabyte);
+        _margin.Measure();
+        await CleanUpWhenDueAsync();
+        Assert.False(_margin.IsFull);
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+        _margin.Measure();
+        await CleanUpWhenDueAsync();
+
+        Assert.Equal(becomesFull, _margin.IsFull);
     }
 
     [Theory]
@@ -307,8 +327,12 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
 
     void IFolderSpace.ReturnUnused(long maxCopied) => _trimmed = 0;
 
+    long ILogCleaner.MeasureTree() => _tree - _deleted;
+
     Task<bool> ILogCleaner.TryAdvanceCheckpointAsync(CancellationToken cancellationToken)
     {
+        (_tree, _unusedInCheckpoint) = (_tree - _deleted, _unusedInCheckpoint + _deleted);
+        (_deleted, _deletedDuringCleanup) = (_deletedDuringCleanup, 0);
         (_history, _lag) = (_history + _lag, 0);
         Interlocked.Increment(ref _position);
         return Task.FromResult(true);

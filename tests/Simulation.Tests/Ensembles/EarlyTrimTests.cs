@@ -186,6 +186,8 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         {
         }
 
+        public long MeasureTree() => 0;
+
         public Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
         public Task TrimAsync(long maxKept, CancellationToken cancellationToken)
