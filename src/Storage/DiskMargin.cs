@@ -13,8 +13,11 @@ namespace Coordination.Storage;
 /// </remarks>
 internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
 {
-    // Enough for the readers that follow small writes, such as resumed watches.
-    private const long MinHistory = 1 << 20;
+    /// <summary>Enough for the readers that follow small writes, such as resumed watches and other members.</summary>
+    public const long MinHistory = 1 << 20;
+
+    // Less than any row in a value file. A member that lacks only the last small rows can still get them.
+    private const long LastHistory = 4 << 10;
     // Appends wait while the rows of log.db are copied, and the copy is in memory.
     private const long MaxCopied = 32 << 20;
     // So much usually fits into the space that the WAL has already.
@@ -291,7 +294,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         if (!BecomesFull())
             return;
         // A single row can keep a whole value file.
-        await cleaner.TrimAsync(maxKept: 0, cancellationToken);
+        await cleaner.TrimAsync(LastHistory, cancellationToken);
         ReturnUnused();
     }
 

@@ -1,3 +1,4 @@
+using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble.Members;
 using Coordination.Storage;
 
@@ -34,9 +35,10 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
     public async Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) =>
         folder.Damage == Messages.Damage.None && await TryAsync(files => advance(files.Folder, folder.Commit, cancellationToken));
 
-    // The server has no clients yet, so it keeps no history if that frees space.
+    // The server has no clients yet, so it gives up its history if that frees space. But it keeps the last rows: after a stop of
+    // all servers, another one can lack them. That server would then need a checkpoint, for which such disks have no room.
     public Task TrimAsync(long maxKept, CancellationToken cancellationToken) =>
-        TryAsync(files => TrimUpToCheckpointAsync(files, cancellationToken));
+        TryAsync(files => TrimUpToCheckpointAsync(files, Math.Min(maxKept, DiskMargin.MinHistory), cancellationToken));
 
     private async Task CleanUpIfDueAsync(CancellationToken cancellationToken)
     {
@@ -45,10 +47,10 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
         if (margin.CleanupDue.IsCompleted)
             await margin.CleanUpAsync(this, cancellationToken);
         else if (isAlmostFull)
-            await TrimAsync(maxKept: 0, cancellationToken);
+            await TrimAsync(DiskMargin.MinHistory, cancellationToken);
     }
 
-    private async Task TrimUpToCheckpointAsync(FolderFiles files, CancellationToken cancellationToken)
+    private async Task TrimUpToCheckpointAsync(FolderFiles files, long maxKept, CancellationToken cancellationToken)
     {
         if (folder.Damage != Messages.Damage.None)
             return;
@@ -57,9 +59,10 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
         if (!margin.IsTrimmingAll && !margin.Measure().IsAlmostFull)
             return;
         long first = await rows.ReadFirstPositionAsync(cancellationToken);
-        if (margin.LimitTrim(FindFirstKept((await checkpoint.ReadStateAsync(cancellationToken)).Position, margin)) <= first)
+        long recent = await rows.FindFirstOfLastAsync(maxKept, cancellationToken);
+        if (margin.LimitTrim(FindFirstKept(await checkpoint.ReadStateAsync(cancellationToken), recent, margin)) <= first)
             return;
-        long firstKept = FindFirstKept((await checkpoint.FlushAsync(cancellationToken)).Position, margin);
+        long firstKept = FindFirstKept(await checkpoint.FlushAsync(cancellationToken), recent, margin);
         if (!_hasReported)
             log.TrimmingForCatchUp();
         _hasReported = true;
@@ -67,8 +70,11 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
             files.ThrowIfClosed();
     }
 
-    private long FindFirstKept(long checkpoint, DiskMargin margin) =>
-        _rules.FindFirstKept(Math.Min(checkpoint, folder.Retained.FindFirst(margin)), folder.Commit);
+    private long FindFirstKept(CheckpointState checkpoint, long recent, DiskMargin margin)
+    {
+        long firstNeeded = Math.Min(recent, folder.Retained.FindFirst(margin));
+        return _rules.FindFirstKept(Math.Min(checkpoint.Position, firstNeeded), folder.Commit);
+    }
 
     private async Task<bool> TryAsync(Func<FolderFiles, Task> work)
     {

@@ -69,6 +69,28 @@ public sealed class MarginTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task Start_on_an_almost_full_disk_keeps_the_last_rows_for_a_server_that_lacks_them(bool hasValueFiles)
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, hasValueFiles);
+        Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
+        await disks.RewriteAsync(Tree, megabytes: 30, silo: 2);
+        await disks.Silos[2].TerminateAsync(Wait.Timeout);
+        await UseSessionAsync(disks);
+        // A clean stop adds the rows of that session to the checkpoint, so a trim could delete them.
+        await Task.WhenAll(disks.Silos.Take(2).Select(static silo => silo.TerminateAsync(Wait.Timeout)));
+        for (int silo = 0; silo < 2; silo++)
+            disks.AddBallast(silo, leftFree: 30 << 20);
+
+        await disks.StartAllAgainAsync();
+
+        Assert.All(disks.Silos.Take(2), static silo => Assert.Contains("while this server catches up", silo.Output));
+        Assert.DoesNotContain("Installed the checkpoint", disks.Silos[2].Output);
+        Assert.Equal(1, await disks.GrowAsync(Tree, count: 1, silo: 2));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task Disk_that_fills_during_a_backup_has_room_after_it(bool hasValueFiles)
     {
         await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles);
