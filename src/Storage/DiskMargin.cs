@@ -149,13 +149,9 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
             // The WAL of one file can have taken the room that the other needs.
             if (TryRefresh() is { IsKnown: true } space && space.Available <= space.Margin / 2)
                 ReturnUnused();
-            long tree = cleaner.MeasureTree();
             hasAdvanced = await cleaner.TryAdvanceCheckpointAsync(cancellationToken);
             await FreeSpaceAsync(cleaner, cancellationToken);
-            // Deletions free their room only when they reach the checkpoint, and a cleanup can take seconds. If the tree has
-            // shrunk meanwhile, the next cleanup decides. Otherwise a client that has just made room would be rejected. That
-            // delay costs none of the margin, because a full disk only keeps the tree from growing.
-            if (BecomesFull() && !TryProveRoom() && cleaner.MeasureTree() >= tree)
+            if (BecomesFull() && !TryProveRoom() && !MarginRules.DeletionsMakeRoom(_state.Space, cleaner.MeasurePendingDeletions()))
                 Change(MarginRules.AfterFutileCleanup);
             return hasAdvanced;
         }

@@ -4,8 +4,8 @@ namespace Coordination.Storage;
 /// calls.</summary>
 internal interface ILogCleaner
 {
-    /// <summary>Measures the paths and the data of the tree that clients see. The checkpoint can be behind that tree.</summary>
-    long MeasureTree();
+    /// <summary>Estimates the bytes that clients have deleted, and that the checkpoint still stores.</summary>
+    long MeasurePendingDeletions();
 
     /// <summary>Advances the checkpoint without a pause, and without waiting for an append.</summary>
     /// <returns>False if it has failed.</returns>

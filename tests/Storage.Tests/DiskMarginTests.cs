@@ -12,9 +12,7 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     private (long Size, long Available)? _reported;
     private long _tree;
     private long _unusedInCheckpoint;
-    // The bytes of deletions that clients see, and that the checkpoint lacks.
-    private long _deleted;
-    private long _deletedDuringCleanup;
+    private long _pendingDeletions;
     private long _lag;
     private long _history;
     private long _trimmed;
@@ -136,17 +134,14 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     }
 
     [Theory]
-    [InlineData(50, false)]
-    [InlineData(1, true)]
-    public async Task Next_cleanup_decides_after_deletions_that_the_checkpoint_lacks(long deleted, bool becomesFull)
+    [InlineData(20, 50, false)]
+    [InlineData(20, 1, true)]
+    [InlineData(5, 50, true)]
+    public async Task Deletions_that_the_checkpoint_lacks_count_as_its_unused_pages(long free, long deleted, bool becomesFull)
     {
-        (_tree, _deletedDuringCleanup) = (Volume - (20 * Megabyte), deleted * Megabyte);
+        (_tree, _pendingDeletions) = (Volume - (free * Megabyte), deleted * Megabyte);
         _margin.Measure();
-        await CleanUpWhenDueAsync();
-        Assert.False(_margin.IsFull);
 
-        _time.Advance(TimeSpan.FromSeconds(2));
-        _margin.Measure();
         await CleanUpWhenDueAsync();
 
         Assert.Equal(becomesFull, _margin.IsFull);
@@ -327,12 +322,10 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
 
     void IFolderSpace.ReturnUnused(long maxCopied) => _trimmed = 0;
 
-    long ILogCleaner.MeasureTree() => _tree - _deleted;
+    long ILogCleaner.MeasurePendingDeletions() => _pendingDeletions;
 
     Task<bool> ILogCleaner.TryAdvanceCheckpointAsync(CancellationToken cancellationToken)
     {
-        (_tree, _unusedInCheckpoint) = (_tree - _deleted, _unusedInCheckpoint + _deleted);
-        (_deleted, _deletedDuringCleanup) = (_deletedDuringCleanup, 0);
         (_history, _lag) = (_history + _lag, 0);
         Interlocked.Increment(ref _position);
         return Task.FromResult(true);

@@ -186,7 +186,7 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         {
         }
 
-        public long MeasureTree() => 0;
+        public long MeasurePendingDeletions() => 0;
 
         public Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
