@@ -13,9 +13,8 @@ from comparison.client import CLIENT
 from comparison.contest import Contest, Method, Side
 from comparison.loads import DEFAULT_LOADS, group_by_servers, parse_loads
 from comparison.machine import PROFILES, ROOT, Failure, compile_tools
-from comparison.report import WITHOUT_VALUE_FILES, ZOOKEEPER, Result, print_report
-from comparison.servers import (JARS, SERVER_COUNTS, SILO, WITH_DATABASE, can_use_value_files, find_other_zookeeper,
-                                find_postgres, knows_value_files)
+from comparison.report import ZOOKEEPER, Result, print_report
+from comparison.servers import JARS, SERVER_COUNTS, SILO, WITH_DATABASE, find_other_zookeeper, find_postgres
 
 
 def list_of(choices):
@@ -48,8 +47,8 @@ def parse_options():
     parser.add_argument("--starts", type=positive, default=1, help="repeats the loads on new silos, in separate rows; default: 1")
     parser.add_argument("--quick", action="store_true", help="a short warm-up, which does not wait for the compilers")
     parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="takes the silo from a built checkout; can be repeated")
-    parser.add_argument("--value-files", choices=("true", "false", "both"), default="true",
-                        help="for the modes and checkouts that have this option; default: true")
+    parser.add_argument("--value-files", choices=("true", "false", "both"), default="false",
+                        help="for the silos that have a data folder; default: false")
     parser.add_argument("--zookeeper", type=other_zookeeper, action="append", default=[], metavar="FOLDER",
                         help="the libraries of a further ZooKeeper; ratios refer to the fastest")
     parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
@@ -84,11 +83,11 @@ def sides_of(options, mode, profile, load):
     zookeeper_mode = "ensemble" if mode in WITH_DATABASE else mode
     sides = [Side(name, zookeeper_mode, profile, tuple(jars)) for name, jars in zookeepers.items()]
     for name, checkout in options.checkouts.items():
-        has_option = can_use_value_files(mode, checkout / SILO)
-        if options.value_files != "false" or not has_option:
+        has_folder = mode not in WITH_DATABASE
+        if options.value_files != "true" or not has_folder:
             sides.append(Side(name, mode, profile, checkout=checkout))
-        if options.value_files != "true" and has_option:
-            sides.append(Side(name + WITHOUT_VALUE_FILES, mode, profile, checkout=checkout, value_files=False))
+        if options.value_files != "false" and has_folder:
+            sides.append(Side(f"{name} with value files", mode, profile, checkout=checkout, value_files=True))
     return sides
 
 
@@ -135,9 +134,6 @@ def compare(options, contest, mode, profile):
 def main():
     options = parse_options()
     check_prerequisites(options)
-    for name, checkout in options.checkouts.items():
-        if not knows_value_files(checkout / SILO):
-            print(f"{name}: this build has no --value-files", file=sys.stderr)
     # An exception stops the servers and removes their data.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))

@@ -19,7 +19,7 @@ from comparison.client import CLIENT
 from comparison.contest import Contest
 from comparison.machine import ROOT, Failure, compile_tools
 from comparison.report import ZOOKEEPER
-from comparison.servers import JARS, SILO, find_postgres, knows_value_files
+from comparison.servers import JARS, SILO, find_postgres
 from comparison.steps import Line, Step, plan_steps
 from publish import RECORD, publish
 from queues import CURATOR
@@ -34,8 +34,8 @@ def check_prerequisites() -> None:
         "iproute2": shutil.which("ss"), "time": shutil.which("time")}
     if missing := [package for package, found in packages.items() if not found]:
         sys.exit(f"Packages are missing: run apt-get install {' '.join(missing)}")
-    if not all(program.exists() for program in PROGRAMS) or not knows_value_files(ROOT / SILO):
-        sys.exit("The build is missing or outdated: run dotnet build -c Release")
+    if not all(program.exists() for program in PROGRAMS):
+        sys.exit("The build is missing: run dotnet build -c Release")
 
 
 def version_of(*command: str | Path, after: str = "") -> str:

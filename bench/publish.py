@@ -8,7 +8,7 @@ import textwrap
 
 from comparison.chart import draw_ratios
 from comparison.machine import ROOT
-from comparison.report import MEAN, RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, find_baseline, format_number, format_ratio
+from comparison.report import MEAN, RATE, ZOOKEEPER, find_baseline, format_number, format_ratio
 from comparison.steps import IDLE, ROUNDS, ZNODES, Line
 
 RECORD = ROOT / "bench/published.json"
@@ -39,18 +39,11 @@ Results = dict[str, dict[str, dict[str, Runs]]]
 
 
 def read_results(record: list[Line], profile: str) -> Results:
-    """Silos without value files get a row of their own, after that with them."""
-    measured: Results = {}
+    results: Results = {}
     for line in record:
         if "row" in line and line.get("profile") == profile:
-            series = measured.setdefault(line["row"], {}).setdefault(line["mode"], {})
+            series = results.setdefault(line["row"], {}).setdefault(line["mode"], {})
             series.setdefault(line["servers"], []).append(line["figures"])
-    results: Results = {}
-    for load, modes in measured.items():
-        results[load] = modes
-        for mode, series in modes.items():
-            if runs := series.get("silos" + WITHOUT_VALUE_FILES):
-                results.setdefault(load + WITHOUT_VALUE_FILES, {})[mode] = {**series, "silos": runs}
     return results
 
 
@@ -92,10 +85,8 @@ def format_modes(results: Results, figure: str) -> str:
 
 
 def read_mode(record: list[Line], mode: str) -> dict[str, float]:
-    """Returns the speed of a mode in three zones, as a multiple of ZooKeeper's. Each load counts once: with value files, if the
-    mode has them."""
-    rates = {load: ratios[mode] for load, ratios in read_ratios(record, RATE).items()
-             if mode in ratios and not load.endswith(WITHOUT_VALUE_FILES)}
+    """Returns the speed of a mode in three zones, as a multiple of ZooKeeper's."""
+    rates = {load: ratios[mode] for load, ratios in read_ratios(record, RATE).items() if mode in ratios}
     return rates | {load: 1 / ratios[mode] for load, ratios in read_ratios(record, MEAN).items() if mode in ratios}
 
 
@@ -123,8 +114,8 @@ def format_run(run: Line) -> str:
     return textwrap.fill(
         f"Unless a section says otherwise, the figures are from [one run](../../bench/published.json), on {run['cores']} cores of "
         f"this processor: {run['processor']}. "
-        f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
-        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, the sides alternate for {ROUNDS} "
+        f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. The silos have their default "
+        f"settings. In the comparison of all modes, the sides alternate for {ROUNDS} "
         "rounds. A cell has the median of the rounds, and in brackets the median, the lowest and the highest of their ratios. "
         f"Later sections compare with ZooKeeper {run[ZOOKEEPER][0]}.",
         LINE_LENGTH, break_on_hyphens=False)

@@ -21,7 +21,7 @@ class Side(NamedTuple):
     profile: str
     jars: tuple[Path, ...] = ()
     checkout: Path = ROOT
-    value_files: bool = True
+    value_files: bool = False
     # The number of silos, if it differs from that of the mode.
     size: int | None = None
     # The number of servers that get sessions, if not all of them do.

@@ -6,7 +6,6 @@ import statistics
 # figures is None if the measurement has failed.
 Result = collections.namedtuple("Result", "row servers figures")
 ZOOKEEPER = "ZooKeeper"
-WITHOUT_VALUE_FILES = " without value files"
 RATE = "per second"
 MEAN = "mean ms"
 BUSIEST = "CPU us/op, busiest"

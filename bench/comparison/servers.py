@@ -1,5 +1,4 @@
 """Starts ZooKeeper servers or silos, and observes them."""
-import functools
 import os
 import pathlib
 import re
@@ -45,16 +44,6 @@ def find_postgres():
     debian = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))
     program = debian[-1] if debian else shutil.which("initdb")
     return program and pathlib.Path(program).resolve().parent
-
-
-@functools.cache
-def knows_value_files(assembly):
-    usage = subprocess.run(["dotnet", assembly, "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
-    return "\n  --value-files " in usage
-
-
-def can_use_value_files(mode, assembly):
-    return mode not in WITH_DATABASE and knows_value_files(assembly)
 
 
 def status_of(port):
@@ -204,14 +193,14 @@ class ZooKeepers(Servers):
 class Silos(Servers):
     background_delay_seconds = CHECKPOINT_DELAY_SECONDS
 
-    def __init__(self, machine, mode, assembly, value_files=True, http_port=0, size=None):
+    def __init__(self, machine, mode, assembly, value_files=False, http_port=0, size=None):
         super().__init__(machine, mode, size)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")
         shared = ["--http-port", http_port, *(["--console-anonymous-read", "true"] if http_port else [])]
-        if can_use_value_files(mode, assembly):
-            shared += ["--value-files", "true" if value_files else "false"]
+        if value_files:
+            shared += ["--value-files", "true"]
         if mode in WITH_DATABASE:
             shared += ["--database", self.start_database(has_standby=mode == "standby")]
             machine.callback(self.report_terms)

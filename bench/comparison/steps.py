@@ -12,7 +12,7 @@ from typing import Any
 from .contest import Contest, Method, Side, Turn
 from .loads import Load, parse_loads
 from .machine import ROOT, Failure
-from .report import BUSIEST, RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, format_ratio
+from .report import BUSIEST, RATE, ZOOKEEPER, format_ratio
 
 SMALL_LOADS = """get 50x16, set 1x1, set 3x1, set 50x1, set 50x16, locks 1x50, handoff 50x1, register 8x1, register 50x1,
     set 50x1 1kB"""
@@ -148,16 +148,10 @@ def plan_steps(jars: dict[str, list[Path]]) -> dict[str, Step]:
     def sides_of(mode: str, profile: str) -> list[Side]:
         return [Side("silos", mode, profile), *(Side(name, mode, profile, tuple(jars[name])) for name in jars)]
 
-    def without_value_files(mode: str) -> Side:
-        return Side("silos" + WITHOUT_VALUE_FILES, mode, "zones", value_files=False)
-
-    one = sides_of("standalone", "zones")
-    add_loads("zones one", one, SMALL_LOADS)
     # Creates are last, because they grow the tree.
-    add_loads("zones one", [*one, without_value_files("standalone")], f"{LARGE_SETS}, create 50x4 10kB")
+    add_loads("zones one", sides_of("standalone", "zones"), f"{SMALL_LOADS}, {LARGE_SETS}, create 50x4 10kB")
     three = [*sides_of("ensemble", "zones"), Side("silos", "postgres", "zones")]
-    add_loads("zones three", three, f"{SMALL_LOADS}, {INDEPENDENT}")
-    add_loads("zones three", [*three, without_value_files("ensemble")], LARGE_SETS)
+    add_loads("zones three", three, f"{SMALL_LOADS}, {INDEPENDENT}, {LARGE_SETS}")
     add_loads("zones three", three, IDLE, rounds=1)
     add_loads("local", sides_of("standalone", "local"), "set 3x1, set 50x16")
     for mode in FAILOVER_ROUNDS:
