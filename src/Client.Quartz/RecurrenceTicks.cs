@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// <summary>Finds the times at which other instances have the same firing of a recurrence rule.</summary>
 /// <remarks>A rule takes what it does not name from the start of its trigger, such as the second, which differs in each instance.
 /// From the start of a period, the same rule has the earliest times that any instance can have. The tick itself stays the time of
-/// the firing, as in version 0.2.0.</remarks>
+/// the firing, because stored results have that time.</remarks>
 internal static class RecurrenceTicks
 {
     private const int DaysPerWeek = 7;

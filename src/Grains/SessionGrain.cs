@@ -23,7 +23,7 @@ internal sealed partial class SessionGrain(
     SessionCallRoom room, ActivationMemory activations, LostSessions lost, TimeProvider time, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
-    // The requests of SessionKeeper. They are sent as the names of reminders, because silos of 0.7.0 send and expect them in that
+    // The requests of SessionKeeper. They are sent as the names of reminders, because silos of 0.8.0 send and expect them in that
     // form. Clients may not call IRemindable.
     public const string ActivateRequest = "activate";
     public const string RegisterRequest = "register";

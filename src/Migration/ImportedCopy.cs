@@ -14,8 +14,8 @@ namespace Coordination.Migration;
 /// <param name="LastTime">The time of its last write, in milliseconds since 1970; 0 if there was none.</param>
 internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long LastTime)
 {
-    // A restore takes its epoch from the seconds of the clock, which are far above this. So do imports and takeovers of versions up
-    // to 0.5.0, which may have no counter.
+    // A restore takes its epoch from the seconds of the clock, which are far above this. Stored imports and takeovers without the
+    // counter can have such an epoch, too.
     private const int MinCopiedEpoch = 1 << 24;
 
     /// <summary>The counter that stores <see cref="ImportedZxid"/>.</summary>

@@ -12,7 +12,7 @@ internal static class EpochSkip
     /// <summary>The limit of one skip: the seconds of a year. A wrong clock must not use up the epochs.</summary>
     public const int MaxEpochs = 365 * 24 * 3600;
 
-    // A silo of 0.7.0 skips so many epochs for each timeline, and expires no session for a smaller gap.
+    // A log without a stored server has skipped so many epochs for each timeline.
     private const int EpochsPerTimeline = 1000;
     // A dump can be restored on a server with any timeline.
     private const int MaxCountedTimelines = 10;
@@ -35,7 +35,7 @@ internal static class EpochSkip
         return (int)Math.Clamp((now - current).TotalSeconds, 1, MaxEpochs);
     }
 
-    /// <summary>Returns the epochs that a silo of 0.7.0 would skip between two different timelines.</summary>
+    /// <summary>Returns the epochs that a log without a stored server can have skipped between two different timelines.</summary>
     public static int CountForTimelines(long stored, long present) =>
         (int)Math.Clamp(present - stored, 1, MaxCountedTimelines) * EpochsPerTimeline;
 }

@@ -32,9 +32,6 @@ internal interface ISiloTable
 /// <param name="FormatLevel">The highest format level of the log that the silo supports.</param>
 internal sealed record SiloEntry(Guid Identity, string ClientAddress, SiloRole Role, int FormatLevel)
 {
-    /// <summary>Always true. Without it, a silo of 0.7.0 accepts session tickets that have no signature.</summary>
-    public bool SignsTickets => true;
-
     /// <summary>Whether <see cref="ClientAddress"/> must stay out of <c>/zookeeper/config</c>.</summary>
     public bool IsUnpublished { get; init; }
 
@@ -43,7 +40,7 @@ internal sealed record SiloEntry(Guid Identity, string ClientAddress, SiloRole R
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecureAddress { get; init; }
 
-    /// <summary>Null in the entry of an unsupported silo. Such an entry remains if its silo was killed.</summary>
+    /// <summary>Can be null in a stored entry that an unsupported silo has left when it was killed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloTimes? Times { get; init; }
 

@@ -73,7 +73,7 @@ internal static class JobPlacement
     }
 
     /// <summary>The name of the job that an entry means as a dependency; null if none exists.</summary>
-    /// <remarks>Version 0.5.0 has moved a job when the spelling of its key changed, and has left a removed one behind.</remarks>
+    /// <remarks>Stored jobs can include a removed one without a section, whose name is an earlier spelling of the key.</remarks>
     internal static string? FindDependency(string name, IEnumerable<StoredJob> stored, IReadOnlyList<string> registered) =>
         registered.Contains(name) ? name : stored.Where(static job => job.Exists)
             .OrderBy(job => (job is { IsRemoved: true, Section: null }, job.Name != name, job.Since))
@@ -84,7 +84,7 @@ internal static class JobPlacement
         claim.Section.Equals(job.Section, StringComparison.OrdinalIgnoreCase);
 
     // The lowest rank wins. If two instances create a job with different spellings, both choose the one that was recorded first.
-    // Version 0.5.0 records no section, so the name and the schedule show which entry it has run.
+    // If a stored job has no section, its name and its schedule show which entry it belongs to.
     private static (int, bool, long, bool, bool, bool, bool) Rank(JobClaim claim, StoredJob job)
     {
         bool isOwn = Owns(claim, job);

@@ -7,7 +7,7 @@ namespace Coordination.Engine.Validation;
 /// <summary>The ephemeral znode of an application with an embedded server that is stopping. Other embedded servers wait for it, so
 /// no other client may create one.</summary>
 /// <remarks>The proof is the loopback address, because that is all that distinguishes such a client in a request that a
-/// silo of 0.7.0 forwards. The frontend removes that address from the request of a client that connects through a
+/// silo of 0.8.0 forwards. The frontend removes that address from the request of a client that connects through a
 /// socket.</remarks>
 internal static class StoppingMarker
 {

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Ensemble.Health;
 
-/// <summary>Asks any member about itself. One with version 1 of the protocol does not receive it.</summary>
+/// <summary>Asks any member about itself.</summary>
 internal sealed record HealthRequest(Header Header) : Message(Header);
 
 internal sealed record HealthResponse(Header Header, ServerHealth Health) : Message(Header);

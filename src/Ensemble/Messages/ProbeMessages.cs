@@ -23,8 +23,6 @@ internal sealed record ProbeResponse(Header Header, long Number, FolderReport Re
 internal sealed record FolderReport(
     FolderKind Kind, string Participants, string ClientAddress, Guid Ensemble, long Version, long? ListedFolder)
 {
-    // Servers of version 1 of the protocol neither send nor read these.
-
     public long Term { get; init; }
 
     public bool HasLeader { get; init; }
@@ -45,8 +43,6 @@ internal sealed record FolderReport(
 
     /// <summary>Digests of the tree of the server's silo.</summary>
     public IReadOnlyList<RowDigest>? Digests { get; init; }
-
-    // Servers before version 6 of the protocol neither send nor read these.
 
     public UInt128? CommittedChecksum { get; init; }
 

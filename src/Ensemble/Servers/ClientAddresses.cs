@@ -24,7 +24,7 @@ internal static class ClientAddresses
         };
     }
 
-    // What an earlier version has published counts as advertised until the leader has asked the server.
+    // A stored server can lack the advertised address. Its published one counts until the leader has asked the server.
     private static string Preferred(EnsembleServer server) =>
         (server.AdvertisedAddress ?? server.ClientAddress) is { Length: > 0 } advertised ? advertised : server.ListedAddress!;
 }

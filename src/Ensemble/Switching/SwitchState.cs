@@ -20,8 +20,8 @@ internal sealed record SwitchState(SwitchStage Stage, string Voters)
     /// <summary>The import from which the silos serve; null while it is unknown, and if it was made by hand.</summary>
     public SwitchOrigin? Origin { get; init; }
 
-    /// <summary>True until this silo accepts its first client, or learns that another one has. Version 0.6.0 does not store it, so
-    /// its folders count as served.</summary>
+    /// <summary>True until this silo accepts its first client, or learns that another one has. A stored state without this
+    /// property counts as served.</summary>
     public bool AwaitsService { get; init; }
 }
 

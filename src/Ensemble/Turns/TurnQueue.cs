@@ -6,8 +6,8 @@ namespace Coordination.Ensemble.Turns;
 
 /// <summary>Lets busy silos append one after the other. Otherwise the leader's own silo would always be first.</summary>
 /// <remarks>Turns affect only speed. The next one is granted as soon as a row is accepted, so that its holder can begin when that
-/// row is committed. Silos take turns only below format level 6: while the level of old data is raised, and for the first
-/// rows of a new ensemble. A server of 0.7.0 sends these messages, and an unknown message closes the connection.</remarks>
+/// row is committed. Silos take turns only below format level 6: with <c>--format-level 5</c>, and until the level of a stored
+/// log is raised. A server of 0.8.0 sends these messages for the first rows of a new ensemble, too.</remarks>
 internal sealed class TurnQueue(RaftDriver raft)
 {
     private readonly List<TurnRequest> _waiting = [];

@@ -11,8 +11,6 @@ namespace Coordination.Grains.LogAccess;
 internal sealed class TermGrains(
     IGrainFactory grains, ILocalSiloDetails local, IClusterManifestProvider manifest, ClusterView cluster)
 {
-    private static readonly GrainType _sequencerType = GrainType.Create(WriteSequencerGrain.TypeName);
-
     // Creating a reference costs a tenth of a call.
     private readonly ILogWriterGrain _log = grains.GetGrain<ILogWriterGrain>(0);
     private volatile bool _isAnswered;
@@ -40,8 +38,8 @@ internal sealed class TermGrains(
     public async Task<GrainCall?> LocateSequencerAsync()
     {
         var writer = await _log.LocateAsync();
-        // A silo of 0.7.0 lacks the grain, and Orleans would log the failed placement as an error.
-        if (!manifest.Current.Silos.TryGetValue(writer, out var types) || !types.Grains.ContainsKey(_sequencerType))
+        // Until this silo has the writer's manifest, Orleans would log the failed placement as an error.
+        if (!manifest.Current.Silos.ContainsKey(writer))
             return null;
         return grains.GetGrain<IWriteSequencerGrain>(writer.ToParsableString()).OrderAsync;
     }

@@ -11,7 +11,7 @@ namespace Coordination.Grains.Subscriptions;
 
 /// <summary>Activates the grains that have stored subscribers, after the silos have changed or such a grain has left.</summary>
 /// <remarks>Each silo reads the whole index, and calls the grains of its share of the parts. The call ends a subscription that does
-/// not exist: that makes a grain read its record, also on a silo of 0.7.0, which has no method for this.</remarks>
+/// not exist: that makes a grain read its record, also on a silo of 0.8.0, which has no method for this.</remarks>
 internal sealed partial class SubscriptionKeeper(
     SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
     SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger, BackgroundTasks tasks)

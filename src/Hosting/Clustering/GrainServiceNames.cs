@@ -7,7 +7,7 @@ using Orleans.Services;
 
 namespace Coordination.Hosting.Clustering;
 
-/// <summary>Gives grain services the names that they have in silos of 0.7.0, which call ours during an upgrade.</summary>
+/// <summary>Gives grain services the names that they have in silos of 0.8.0, which call ours during an upgrade.</summary>
 /// <remarks>A rename takes two releases: the first must answer to both names.</remarks>
 /// <remarks>Orleans derives the id of a grain service, and the names of its requests, from the namespace and the assembly of its
 /// interface. So the interfaces keep their namespaces, and messages name Coordination.Silo as their assembly.</remarks>

@@ -44,7 +44,7 @@ internal sealed class LoopbackSilo(
         if (!isLoopback || !IPAddress.IsLoopback(self))
             return isLoopback == IPAddress.IsLoopback(self);
         int separator = silo.SiloName.LastIndexOf(Separator);
-        // The names of silos of earlier versions do not contain the identity, so their host names are compared.
+        // A stored name can lack the identity. The host names are then compared.
         return separator < 0
             ? silo.HostName == Dns.GetHostName()
             : silo.SiloName.AsSpan(separator + 1).SequenceEqual(HostIdentity.Current);

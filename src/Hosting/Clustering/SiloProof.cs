@@ -7,7 +7,6 @@ using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Connections.Security;
-using Orleans.Runtime;
 
 namespace Coordination.Hosting.Clustering;
 
@@ -16,6 +15,10 @@ namespace Coordination.Hosting.Clustering;
 /// database's key.</remarks>
 internal sealed partial class SiloProof(IServiceProvider services, ILogger<SiloProof> logger)
 {
+    /// <summary>Follows the name of a silo in Orleans. Without it, a silo of 0.8.0 reads the table of silos before each connection
+    /// to this one, to find out whether it may use the proof.</summary>
+    public const string MarkInName = "+";
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_maxLinger = TimeSpan.FromSeconds(3);
 
@@ -29,7 +32,7 @@ internal sealed partial class SiloProof(IServiceProvider services, ILogger<SiloP
     public static void RequireKey(IServiceCollection services, SecretTls key) => Install(services, (proof, connections) =>
     {
         connections.ConfigureSiloInboundConnection(silo => silo.Use(next => proof.AcceptWith(key, next)));
-        connections.ConfigureSiloOutboundConnection(silo => silo.Use(next => proof.ConnectWith(key, next)));
+        connections.ConfigureSiloOutboundConnection(silo => silo.UseClientTls(OptionsOf(key)));
     });
 
     /// <summary>Accepts only peers on this machine, as the port of an ensemble without a secret does.</summary>
@@ -89,33 +92,14 @@ internal sealed partial class SiloProof(IServiceProvider services, ILogger<SiloP
         var builder = new ConnectionBuilder(services);
         builder.UseServerTls(OptionsOf(key));
         var proved = builder.Use(_ => next).Build();
-        var unproved = services.GetRequiredService<UnprovedSilos>();
         return async connection =>
         {
             if (await BeginsWithTlsAsync(connection) is not { } isTls)
                 return;
             if (isTls)
                 await proved(connection);
-            else if (await unproved.ExistAsync(connection.ConnectionClosed))
-                await unproved.ServeAsync(connection, next);
             else
                 await RejectAsync(connection, "it does not prove that it is a silo of this cluster");
-        };
-    }
-
-    private ConnectionDelegate ConnectWith(SecretTls key, ConnectionDelegate next)
-    {
-        var builder = new ConnectionBuilder(services);
-        builder.UseClientTls(OptionsOf(key));
-        var proved = builder.Use(_ => next).Build();
-        var unproved = services.GetRequiredService<UnprovedSilos>();
-        return async connection =>
-        {
-            var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot;
-            if (await unproved.MayBeAtAsync(connection.RemoteEndPoint, members, connection.ConnectionClosed))
-                await unproved.ServeAsync(connection, next);
-            else
-                await proved(connection);
         };
     }
 

@@ -115,8 +115,7 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
         .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
         .AddSingleton(_health).AddChecks<RepairMonitor>().AddChecks<AddressChecks>()
-        .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>()
-        .AddUnprovedSilos(isProofRequired: _secret is not null);
+        .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
 
     public override IPeerReports GetPeerReports(IServiceProvider services) => services.GetRequiredService<EnsemblePeerReports>();
 

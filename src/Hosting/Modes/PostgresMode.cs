@@ -74,7 +74,6 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
         services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>().AddSingleton<StoredTime>();
-        services.AddUnprovedSilos(isProofRequired: Options.SiloTls is null);
         if (UsesLogGrain)
             services.AddSingleton(_database.Commits).AddLogGrainWriting(_database.TicketKey);
     }

@@ -1,5 +1,3 @@
-using Coordination.Hosting.Clustering;
-using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server.Cluster;
@@ -11,16 +9,11 @@ namespace Coordination.Hosting.Modes;
 /// <summary>The lease and the tasks of a silo whose log other silos append to.</summary>
 internal static class SharedLog
 {
-    public static Type[] ServicesForOrleans => [typeof(ISiloTable), typeof(UnprovedSilos)];
+    public static Type[] ServicesForOrleans => [typeof(ISiloTable)];
 
     // An older replica may contain sessions that another silo has taken over after the lease expired.
     public static TimeSpan SyncLimitOf(SiloOptions options) => TimeSpan.FromTicks(
         Math.Min(options[KnownOptions.SyncLimit].Ticks, new SiloLease(options[KnownOptions.SiloLease]).HeartbeatTimeout.Ticks));
-
-    /// <param name="services">The services of the silo.</param>
-    /// <param name="isProofRequired">Whether a silo of 0.7.0 weakens the silo port, which is then a finding.</param>
-    public static IServiceCollection AddUnprovedSilos(this IServiceCollection services, bool isProofRequired) =>
-        isProofRequired ? services.AddChecks<UnprovedSilos>() : services.AddSingleton<UnprovedSilos>();
 
     public static void StartTasks(SiloTasks tasks)
     {
@@ -50,7 +43,7 @@ internal static class SharedLog
             SecureAddress = SecurePort.AddressOf(options),
             Times = lease.ToTimes(SyncLimitOf(options), state.Permission),
             Options = OptionComparison.Encode(ListComparedOptions(mode, isEnsemble: state.Store.Log.LeaderLink is not null))
-                + UnprovedSilos.MarkInOptions,
+                + SiloVersionCheck.Mark,
         };
         long requested = state.Permission.Now;
         await silos.RegisterAsync(entry, CancellationToken.None);

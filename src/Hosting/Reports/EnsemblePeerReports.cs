@@ -11,7 +11,7 @@ internal sealed partial class EnsemblePeerReports(
     EnsembleStore store, ClusterView cluster, ReportClient client, ReportServer server, OwnReports own,
     ILogger<EnsemblePeerReports> logger) : IPeerReports
 {
-    // 0.7.0 drops a response without a first line, in which it sends the silo's address in Orleans.
+    // A silo of 0.8.0 drops a response without a first line. A reader of JSON skips the empty line.
     private const char EndOfFirstLine = '\n';
 
     public string Remedy => "Unless it is just starting, check its process and its port in --ensemble.";
@@ -28,8 +28,7 @@ internal sealed partial class EnsemblePeerReports(
         {
             try
             {
-                string? response = await client.AskAsync(member, text, cancellationToken);
-                return response?.Split(EndOfFirstLine, 2) is [_, var report] ? report : null;
+                return await client.AskAsync(member, text, cancellationToken);
             }
             catch (OperationCanceledException)
             {

@@ -35,8 +35,6 @@ internal sealed class EndSessionRequest(long session, bool isDryRun) : PendingRe
     {
         buffer.WriteLong(session);
         buffer.WriteBool(isDryRun);
-        // A silo of 0.7.0 reads whether the request is forwarded.
-        buffer.WriteBool(false);
     }
 
     protected override SessionEphemerals Read(ErrorCode error, ref JuteReader body)

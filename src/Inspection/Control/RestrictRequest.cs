@@ -33,8 +33,6 @@ internal sealed class RestrictRequest(RestrictionChange change) : PendingRequest
         buffer.WriteString(change.Client);
         buffer.WriteInt(change.Rate);
         buffer.WriteInt(change.Seconds);
-        // A silo of 0.7.0 reads whether the request is forwarded.
-        buffer.WriteBool(false);
     }
 
     protected override RestrictionList Read(ErrorCode error, ref JuteReader body) =>

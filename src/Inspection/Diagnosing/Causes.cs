@@ -36,7 +36,6 @@ internal static class Causes
     public const string ChangedZooKeeper = "changed-zookeeper";
     public const string SlowedClient = "slowed-client";
     public const string TakingTurns = "taking-turns";
-    public const string OpenSiloPort = "open-silo-port";
     public const string Jobs = "jobs";
 
     // Only a reader of several servers finds these.
@@ -51,7 +50,7 @@ internal static class Causes
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, OtherEnsemble, MovedServer, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
-        UnreplacedServer, ChangedZooKeeper, OpenSiloPort,
+        UnreplacedServer, ChangedZooKeeper,
     ];
 
     /// <summary>The section of the manual that says what a finding means, what to check, and what to do.</summary>

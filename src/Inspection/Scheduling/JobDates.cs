@@ -24,7 +24,7 @@ internal static class JobDates
         return JobDays.BoundsOf(day, zone);
     }
 
-    // Released instances record no zone, but the description of a cron schedule ends with it.
+    // A stored job can lack its zone, but the description of a cron schedule ends with it.
     private static TimeZoneInfo ZoneOf(DistributedJobStatus job) =>
         TimeZoneInfo.TryFindSystemTimeZoneById(job.TimeZoneId ?? job.Schedule.Split(' ')[^1], out var zone) ? zone
         : job.TimeZoneId is null ? TimeZoneInfo.Utc

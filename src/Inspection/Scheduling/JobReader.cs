@@ -4,7 +4,7 @@ using Coordination.Inspection.Trees;
 
 namespace Coordination.Inspection.Scheduling;
 
-/// <summary>Finds jobs by the data of their znodes. Their periods lack what released instances have added.</summary>
+/// <summary>Finds jobs by the data of their znodes. Their periods lack the results that are missing from the record.</summary>
 internal static class JobReader
 {
     /// <param name="client">Reads the claims.</param>

@@ -162,7 +162,7 @@ internal sealed partial class ZooKeeperLock(string dataDir, string? dataLogDir)
         DiskSync.FlushFolder(folder);
     }
 
-    // Version 0.6.0 has locked a folder only against the mode in which its server ran.
+    // A record without a place belongs to a folder that is locked only against the mode in which its server ran.
     private IEnumerable<string> LocksOf(Record record) => record switch
     {
         { Place: not null } => LogFiles.Prepend(EpochFile).Distinct(),
@@ -239,7 +239,7 @@ internal sealed partial class ZooKeeperLock(string dataDir, string? dataLogDir)
     /// <param name="IsSingle">Whether the folder is that of the only voter.</param>
     private sealed record Record(SwitchState State, string? AcceptedEpoch, bool IsSingle)
     {
-        /// <summary>Null if version 0.6.0 has written the record.</summary>
+        /// <summary>A stored record can lack it.</summary>
         public Place? Place { get; init; }
     }
 

@@ -35,7 +35,7 @@ internal sealed record SiloLease(TimeSpan Length)
     /// <param name="requested">When the heartbeat was sent, in milliseconds.</param>
     public long EndOfService(long requested) => requested + (long)HeartbeatTimeout.TotalMilliseconds;
 
-    /// <summary>Returns the lease of a silo in the table. The entry of a killed silo of an earlier version has none.</summary>
+    /// <summary>Returns the lease of a silo in the table. A stored entry can lack it.</summary>
     public SiloLease Of(SiloRecord silo) => silo.Entry.Times is { } times ? new(TimeSpan.FromMilliseconds(times.Lease)) : this;
 
     /// <summary>Returns how long this silo lets the heartbeat of another one stand still.</summary>

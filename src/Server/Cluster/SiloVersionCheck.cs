@@ -3,11 +3,15 @@ using Coordination.Storage;
 
 namespace Coordination.Server.Cluster;
 
-/// <summary>Finds running silos of a version that may not serve beside this one. Their entries lack the times.</summary>
+/// <summary>Finds running silos of a version that may not serve beside this one. Their entries lack the mark.</summary>
 /// <remarks>A killed silo leaves its entry in the table. So an entry counts only if it appears, or if its heartbeat
 /// moves.</remarks>
 internal sealed class SiloVersionCheck
 {
+    /// <summary>Follows the options in the entry of each silo since 0.8.0. A silo of 0.8.0 opens its silo port to all peers while
+    /// an entry has options without it.</summary>
+    public const string Mark = " proves";
+
     // A silo that has missed so many heartbeats is still found when it sends the next one.
     private const int ObservedHeartbeats = 3;
 
@@ -31,12 +35,14 @@ internal sealed class SiloVersionCheck
     /// <exception cref="UnsupportedSiloException">Such a silo runs.</exception>
     public void Observe(IReadOnlyList<SiloRecord> silos)
     {
-        var unsupported = silos.Where(static silo => silo.Entry.Times is null).ToList();
-        // An unsupported leader of an ensemble drops the times of all entries when its own silo enters the table, as the last one.
+        var unsupported = silos.Where(static silo => !HasMark(silo.Entry)).ToList();
+        // An unsupported leader of an ensemble can drop the options of all entries when its own silo enters the table, as the last.
         if (unsupported.Where(IsRunning).MaxBy(static silo => silo.Order) is { } running)
             throw new UnsupportedSiloException(running);
         _heartbeats = unsupported.ToDictionary(static silo => silo.Identity, static silo => silo.Heartbeat);
     }
+
+    private static bool HasMark(SiloEntry entry) => entry.Options?.Contains(Mark, StringComparison.Ordinal) == true;
 
     private bool IsRunning(SiloRecord silo) =>
         _heartbeats is not null && (!_heartbeats.TryGetValue(silo.Identity, out long last) || silo.HasHeartbeatAfter(last));

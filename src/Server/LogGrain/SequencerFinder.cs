@@ -1,6 +1,6 @@
 namespace Coordination.Server.LogGrain;
 
-/// <summary>Asks the log grain for its silo, and returns the way to the sequencer there; null if that silo has none.</summary>
+/// <summary>Asks the log grain for its silo, and returns the way to the sequencer there; null if it cannot be called yet.</summary>
 /// <remarks>It can fail with any exception, or never complete.</remarks>
 internal delegate Task<GrainCall?> SequencerSearch();
 

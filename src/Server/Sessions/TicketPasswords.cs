@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Sessions;
 
 /// <summary>Decides whether the password with which the client of a ticket has logged in still exists.</summary>
-/// <remarks>A ticket names its password in one of its signed identities. No ACL matches that identity, and silos of 0.7.0 verify it
-/// like any other. The name depends only on the cluster's secret, so no silo has to remember a login.</remarks>
+/// <remarks>A ticket names its password in one of its signed identities. No ACL matches that identity. The name depends only on the
+/// cluster's secret, so no silo has to remember a login.</remarks>
 /// <param name="signer">Computes the names.</param>
 /// <param name="read">Returns the present passwords by user. The result is a new object after each change.</param>
 /// <param name="acceptsKerberos">Whether users can log in without a password.</param>
@@ -33,7 +33,8 @@ internal sealed class TicketPasswords(
             return false;
         if (identities is [.., { Scheme: Scheme, Id: var name }])
             return Exists(name);
-        // Logins with Kerberos and tickets of 0.7.0 name no password. A silo cannot know which users of Kerberos exist.
+        // A login with Kerberos names no password, and a silo cannot know which users of Kerberos exist. A ticket that an application
+        // has stored can lack the name, too, and is valid while its user exists.
         return acceptsKerberos
             || identities.All(identity => identity.Scheme != AuthenticationScheme.Sasl || read().Contains(identity.Id));
     }

@@ -8,7 +8,7 @@ namespace Coordination.Server.Sessions;
 
 /// <summary>Signs the identities in session tickets, so that any silo of the cluster can verify them.</summary>
 /// <remarks>
-/// <para>Clients of 0.7.0 return only the fields of a ticket that they know, and expect a password of 16 bytes and exactly the
+/// <para>Clients of 0.8.0 return only the fields of a ticket that they know, and expect a password of 16 bytes and exactly the
 /// identities that they proved. So the signature is the second half of the session's password, which the silo that opens the
 /// session chooses.</para>
 /// <para>The password remains the same when the session is attached again. If the identities have changed then, the ticket has an

@@ -105,7 +105,6 @@ internal static class PostgresSchemaSteps
         // For keys that PostgreSQL cannot index or store as text; see ZnodeTable.
         new("long_znode", null, "CREATE TABLE long_znode (path_hash bytea PRIMARY KEY, LIKE znode)"),
         new("binary_counter", null, "CREATE TABLE binary_counter (name bytea PRIMARY KEY, next bigint NOT NULL)"),
-        new("silo", "signs_tickets", "ALTER TABLE silo ADD COLUMN signs_tickets boolean NOT NULL DEFAULT false"),
         new("silo", "unpublished_address", "ALTER TABLE silo ADD COLUMN unpublished_address text"),
         new("silo", "secure_address", "ALTER TABLE silo ADD COLUMN secure_address text"),
         new("silo", "options",
@@ -113,14 +112,12 @@ internal static class PostgresSchemaSteps
             ALTER TABLE silo ADD COLUMN lease_ms integer, ADD COLUMN sync_limit_ms integer, ADD COLUMN max_log_silence_ms integer,
               ADD COLUMN options text
             """),
-        // Only 0.7.0 reads it, as the default of --forward-writes. A new cluster gets true.
-        new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
         // See ServerAdoption. The timeline is 0 until a silo stores it. The array has the two zxids of each FailoverGap.
         new("log_state", "timeline", "ALTER TABLE log_state ADD COLUMN timeline bigint NOT NULL DEFAULT 0"),
         new("log_state", "failover_gaps", "ALTER TABLE log_state ADD COLUMN failover_gaps bigint[] NOT NULL DEFAULT '{}'"),
         new("log_state", "server",
             "ALTER TABLE log_state ADD COLUMN server text NOT NULL DEFAULT '', ADD COLUMN served_at timestamptz"),
-        // False for a silo of 0.7.0.
+        // Always true. Only a silo of 0.8.0 reads it, and skips 1,000 more epochs in a failover if it is false.
         new("silo", "sees_small_gaps", "ALTER TABLE silo ADD COLUMN sees_small_gaps boolean NOT NULL DEFAULT false"),
     ];
 

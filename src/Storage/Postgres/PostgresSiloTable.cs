@@ -17,9 +17,9 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
         const string text =
             """
             INSERT INTO silo
-              (identity, number, heartbeat, client_address, is_observer, format_level, signs_tickets, unpublished_address,
-                secure_address, lease_ms, sync_limit_ms, max_log_silence_ms, options, sees_small_gaps)
-            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8, $9, $10, $11, $12, true
+              (identity, number, heartbeat, client_address, is_observer, format_level, unpublished_address, secure_address,
+                lease_ms, sync_limit_ms, max_log_silence_ms, options, sees_small_gaps)
+            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8, $9, $10, $11, true
             FROM generate_series(1, $3) AS free (number)
             WHERE NOT EXISTS (SELECT FROM silo WHERE silo.number = free.number)
             HAVING min(free.number) IS NOT NULL
@@ -41,7 +41,6 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = MaxSilos });
                 command.Parameters.Add(new NpgsqlParameter<bool> { TypedValue = entry.Role == SiloRole.Observer });
                 command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = entry.FormatLevel });
-                command.Parameters.Add(new NpgsqlParameter<bool> { TypedValue = entry.SignsTickets });
                 command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = unpublished });
                 command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = entry.SecureAddress });
                 command.Parameters.Add(new NpgsqlParameter<int?> { TypedValue = entry.Times?.Lease });

@@ -16,9 +16,9 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
     private static readonly TimeSpan _sharedLockTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>A schema with only some of these tables belongs to another program.</summary>
-    /// <remarks>The table silo_batch is unused, but 0.7.0 rejects a schema or a checkpoint file without it.</remarks>
+    /// <remarks>The unused table silo_batch may be missing. A new schema has it, because 0.8.0 rejects one without it.</remarks>
     public static readonly IReadOnlyList<string> FirstTables =
-        ["log", "log_state", "checkpoint_state", "znode", "session", "counter", "silo_batch", "silo"];
+        ["log", "log_state", "checkpoint_state", "znode", "session", "counter", "silo"];
 
     private static readonly SchemaPart[] _additions = [.. PostgresSchemaSteps.Additions, .. OrleansSchema.Tables];
 

@@ -28,8 +28,8 @@ internal sealed class ServerAdoption(CancellationToken closing)
     private const string StorePresent = "UPDATE log_state SET server = $2, timeline = $3, served_at = $4";
     private const string StoreFirstText = $"{StorePresent} WHERE {IsUnchanged}";
 
-    // One statement, so that a paused silo holds no lock. The row lock admits one silo, and excludes a trim. The insert fails if a
-    // silo of 0.7.0 has appended since the tail was read.
+    // One statement, so that a paused silo holds no lock. The row lock admits one silo, and excludes a trim. The insert fails if
+    // another silo has appended since the tail was read.
     private const string SkipText =
         $"""
         WITH state AS (SELECT FROM log_state WHERE forgotten_position < $5 AND {IsUnchanged} FOR UPDATE),
@@ -54,7 +54,7 @@ internal sealed class ServerAdoption(CancellationToken closing)
         """;
 
     private static readonly string _stateText = OwnSession.WithProof(
-        $"SELECT server, {PresentServer}, timeline, served_at, EXISTS (SELECT FROM silo WHERE NOT sees_small_gaps) FROM log_state");
+        $"SELECT server, {PresentServer}, timeline, served_at FROM log_state");
 
     private static readonly string _lastRowText = OwnSession.WithProof(
         "SELECT position, last_zxid, checksum, body FROM log ORDER BY position DESC LIMIT 1");
@@ -139,8 +139,7 @@ internal sealed class ServerAdoption(CancellationToken closing)
         if (reader.IsDBNull(0))
             throw MissingState();
         return new StoredState(
-            reader.GetString(0), reader.GetString(1), reader.GetInt64(2), reader.GetFieldValue<DateTimeOffset?>(3),
-            reader.GetBoolean(4));
+            reader.GetString(0), reader.GetString(1), reader.GetInt64(2), reader.GetFieldValue<DateTimeOffset?>(3));
     }
 
     private static long ReadTimeline(NpgsqlConnection connection, StoredState state) =>
@@ -158,8 +157,8 @@ internal sealed class ServerAdoption(CancellationToken closing)
         var (tail, written) = last;
         var now = DateTimeOffset.UtcNow;
         long epoch = (long)Zxid.EpochOf(Math.Max(tail.LastZxid, applied)) + EpochSkip.Count(state.ServedAt, written, now);
-        // Silos of 0.7.0 store no server. They may have skipped in the lost rows, and they ignore a smaller gap.
-        if (state.DiffersFrom(timeline) && (state.HasSiloWithoutSmallGaps || state.Server.Length == 0))
+        // A log without a stored server has skipped epochs by its timelines, and may have done so in the lost rows.
+        if (state.DiffersFrom(timeline) && state.Server.Length == 0)
             epoch += EpochSkip.CountForTimelines(state.Timeline, timeline);
         if (epoch >= int.MaxValue)
             throw new NpgsqlException($"no epoch is left after zxid 0x{tail.LastZxid:x}. Check the clock of this machine");
@@ -234,8 +233,7 @@ internal sealed class ServerAdoption(CancellationToken closing)
     }
 
     // The server is empty until a silo stores it.
-    private sealed record StoredState(
-        string Server, string Present, long Timeline, DateTimeOffset? ServedAt, bool HasSiloWithoutSmallGaps)
+    private sealed record StoredState(string Server, string Present, long Timeline, DateTimeOffset? ServedAt)
     {
         public bool DiffersFrom(long timeline) => Timeline != UnknownTimeline && Timeline != timeline;
     }

@@ -91,6 +91,10 @@ internal static class CheckpointFile
                   row_checksum INTEGER NOT NULL
                 ) WITHOUT ROWID
                 """,
+        },
+        // The table is unused, and may be missing. A new file has it, because 0.8.0 rejects one without it.
+        Additions = new Dictionary<string, string>
+        {
             ["silo_batch"] = """
                 CREATE TABLE silo_batch (
                   identity BLOB PRIMARY KEY NOT NULL,

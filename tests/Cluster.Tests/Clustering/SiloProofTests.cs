@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Ensemble.Transport;
 using Orleans.Runtime;
 
@@ -12,8 +11,6 @@ namespace Coordination.Cluster.Tests.Clustering;
 [Trait("Length", "long")]
 public sealed class SiloProofTests
 {
-    private const string Finding = "open-silo-port";
-
     // The first bytes of an Orleans preamble. A silo that accepts the connection responds with its own preamble.
     private static readonly byte[] s_plainStart = [100, 0];
     private static readonly byte[] s_accessDenied = [0x15, 3, 3, 0, 2, 2, 49];
@@ -34,52 +31,6 @@ public sealed class SiloProofTests
             Assert.True(await IsAcceptedAsync(port, new SecretTls((await File.ReadAllTextAsync(ensemble.SecretFile)).Trim())));
 
         await ExpectOneOrleansClusterAsync(cluster);
-        Assert.DoesNotContain(Finding, await DiagnoseAsync(cluster.Silos[0]));
-    }
-
-    [Theory]
-    [InlineData(ClusterMode.Ensemble)]
-    [InlineData(ClusterMode.LogGrain)]
-    public async Task Peers_need_no_proof_only_while_a_released_silo_runs(ClusterMode mode)
-    {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
-        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
-        await ReplaceAsync(0, SiloVersion.Current);
-        await ReplaceAsync(1, SiloVersion.Current);
-        await ExpectOpenUntilAsync(() => ReplaceAsync(2, SiloVersion.Current));
-
-        await ReplaceAsync(2, released);
-
-        await ExpectOneOrleansClusterAsync(cluster);
-        await ExpectOpenUntilAsync(cluster.Silos[2].KillAsync);
-        Assert.DoesNotContain("Starting only Orleans again", cluster.Output);
-
-        async Task ExpectOpenUntilAsync(Func<Task> endReleasedSilo)
-        {
-            await Wait.UntilAsync(async () => (await DiagnoseAsync(cluster.Silos[0])).Contains(Finding));
-            using var stranger = await ConnectWithoutProofAsync(cluster.SiloPorts[0]);
-            byte[] first = new byte[s_accessDenied.Length];
-            await Wait.ForAsync(stranger.GetStream().ReadExactlyAsync(first).AsTask());
-            Assert.NotEqual(s_accessDenied, first);
-            var closing = Record.ExceptionAsync(() => stranger.GetStream().CopyToAsync(Stream.Null));
-            Assert.Contains(Finding, await DiagnoseAsync(cluster.Silos[0]));
-            Assert.False(closing.IsCompleted);
-
-            await endReleasedSilo();
-
-            Assert.True(await closing.WaitAsync(3 * cluster.Options.Lease) is null or IOException);
-            await ExpectRejectionAsync(cluster.SiloPorts[0]);
-            Assert.DoesNotContain(Finding, await DiagnoseAsync(cluster.Silos[0]));
-        }
-
-        async Task ReplaceAsync(int index, SiloVersion version)
-        {
-            var silo = cluster.Silos[index];
-            Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
-            silo.Version = version;
-            await silo.StartAgainAsync();
-            await silo.WaitUntilStartedAsync();
-        }
     }
 
     [Fact]
@@ -138,9 +89,6 @@ public sealed class SiloProofTests
         await peer.GetStream().WriteAsync(s_plainStart);
         return peer;
     }
-
-    private static async Task<string> DiagnoseAsync(SiloProcess silo) =>
-        (await ToolRun.RunAsync(silo.HostAndPort, "status", "-o", "json")).Text;
 
     // A silo writes first on a connection that it accepts.
     internal static async Task<bool> IsAcceptedAsync(IPEndPoint siloPort, SecretTls? key)

@@ -8,7 +8,7 @@ using Orleans;
 
 namespace Coordination.Cluster.Tests.Upgrading;
 
-/// <summary>Passwords that are removed while silos or clients of 0.7.0 take part.</summary>
+/// <summary>Passwords that are removed while silos or clients of 0.8.0 take part.</summary>
 [Trait("Length", "long")]
 public sealed class ReleasedPasswordTests : IDisposable
 {
@@ -68,23 +68,19 @@ public sealed class ReleasedPasswordTests : IDisposable
         var session = host.Services.GetRequiredService<OrleansSession>();
         var secret = host.Services.GetRequiredService<IClusterClient>().GetGrain<IZnodeGrain>("/secret");
         await session.Client.CreateAsync("/secret");
-        var unnamed = await session.GetTicketAsync();
+        var ofRelease = await session.GetTicketAsync();
 
         await ReplaceAllAsync(SiloVersion.Current);
-        var named = await session.GetTicketAsync();
-        Assert.Equal(unnamed.Identities.Length + 1, named.Identities.Length);
-        await ReadAsync(unnamed);
+        var ofCurrent = await session.GetTicketAsync();
+        await ReadAsync(ofRelease);
 
         await ReplaceAllAsync(released.Silo);
-        await ReadAsync(named);
+        await ReadAsync(ofCurrent);
 
         await ReplaceAllAsync(SiloVersion.Current);
-        await ReadAsync(named);
         await ReplaceUsersAsync(cluster, "billing:new\n", "Users: 2; with two passwords: 0");
-        await ExpectRejectionAsync(named);
-        await ReadAsync(unnamed);
-        await ReplaceUsersAsync(cluster, "", "Users: 1; with two passwords: 0");
-        await ExpectRejectionAsync(unnamed);
+        await ExpectRejectionAsync(ofCurrent);
+        await ExpectRejectionAsync(ofRelease);
         await host.StopAsync();
 
         async Task ReplaceAllAsync(SiloVersion version)

@@ -7,7 +7,7 @@ namespace Coordination.Cluster.Tests.Upgrading;
 [Trait("Part", "upgrades")]
 public sealed class UnsupportedVersionTests(ITestOutputHelper output)
 {
-    private const string Advice = "Stop all silos before you start this version, or upgrade all of them to 0.7.0 first";
+    private const string Advice = "Stop all silos before you start this version, or upgrade all of them to 0.8.0 first";
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 

@@ -15,7 +15,7 @@ internal static class VersionReports
         }
     }
 
-    /// <summary>The new silo needs the login in its file. One of 0.7.0 has no file, and trusts the tool's address.</summary>
+    /// <summary>The tool finds the login in the file of each silo.</summary>
     internal static async Task ExpectAdministrationAsync(ITestCluster cluster)
     {
         for (int silo = 0; silo < 2; silo++)
@@ -24,9 +24,8 @@ internal static class VersionReports
             await ExpectAsync(cluster.Silos[silo], ["end-session", $"0x{client.SessionId:x}", "--yes"], static _ => true);
             await Wait.ForAsync(client.Ended);
             await ExpectAsync(cluster.Silos[silo], ["restrict", $"10.0.0.{silo}", "--block", "--for", "1m"], static _ => true);
+            await ExpectAsync(cluster.Silos[silo], ["console-link"], static _ => true);
         }
-        Assert.Equal(0, (await ToolRun.RunAsync(cluster.Silos[0].HostAndPort, "console-link")).ExitCode);
-        Assert.Contains("makes no links", (await ToolRun.RunAsync(cluster.Silos[1].HostAndPort, "console-link")).Error);
     }
 
     internal static async Task ExpectSessionsAsync(ITestCluster cluster, int[] httpPorts)

@@ -87,10 +87,9 @@ public sealed class ServerAdoptionTests : AdministeredDatabaseTest
     }
 
     [Theory]
-    [InlineData("UPDATE cluster.silo SET sees_small_gaps = true", 0)]
-    [InlineData("UPDATE cluster.silo SET sees_small_gaps = false", 1000)]
+    [InlineData("UPDATE cluster.silo SET sees_small_gaps = false", 0)]
     [InlineData("ALTER TABLE cluster.log_state DROP server, DROP served_at", 1000)]
-    public async Task Promotion_adds_the_epochs_that_the_previous_release_needs(string change, int added)
+    public async Task Promotion_adds_epochs_only_to_a_log_without_a_stored_server(string change, int added)
     {
         var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:1", SiloRole.Participant, LogFormat.InitialLevel);
         await Database.Silos.RegisterAsync(silo, default);

@@ -46,8 +46,7 @@ internal sealed class StreamSource(CoordinationClient client, string root, Cache
             await client.Changes.StartForCacheAsync(feed, root, scope, cancellationToken).ConfigureAwait(false);
             return true;
         }
-        // A silo of 0.7.0 lacks these modes, and answers BadArguments.
-        catch (CoordinationException failure) when (failure.Code is ErrorCode.LimitExceeded or ErrorCode.BadArguments)
+        catch (CoordinationException failure) when (failure.Code == ErrorCode.LimitExceeded)
         {
             return false;
         }

@@ -24,7 +24,7 @@ internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool foll
         var retryAt = result.Finished + SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, run.Failures + 1);
         run = run with { Failures = run.Failures + 1, RetryAt = retryAt, Message = result.Message };
         var retries = snapshot.Record.Retries;
-        // A scheduled tick stays among the running ones, so it counts for the overlap, and released instances take it over.
+        // A scheduled tick stays among the running ones, so it counts for the overlap.
         if (run.Number == 0 || !followsSchedule || retries.Count >= TickRecord.MaxOpen)
             return new JobStep.Write(released, control.With(run), []) { RetryAt = retryAt };
         string? message = retries.Count < MaxMessages && run.Message is { } whole ? FailureText.Cut(whole, MaxMessageLength) : null;

@@ -4,8 +4,7 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>The data of the znode <c>control</c> of a job: what operators have asked for, and what the runs need beyond the
 /// <see cref="JobState"/>.</summary>
-/// <remarks>It is a separate znode because instances of version 0.2.0 rewrite the state without the properties that they do not
-/// know. Each change also sets the job's znode with its version, so that one version guards both.</remarks>
+/// <remarks>Each change also sets the job's znode with its version, so that one version guards both.</remarks>
 /// <param name="IsPaused">Whether the ticks of the schedule must not start.</param>
 /// <param name="LastRun">The highest <see cref="JobResult.Run"/> so far.</param>
 /// <param name="Requests">The runs that operators have requested and that have not started, oldest first.</param>
@@ -70,8 +69,7 @@ internal sealed record JobControl(
 /// <param name="Last">The latest time.</param>
 /// <param name="IsRange">Whether it asks for the ticks of the schedule between the two times. Otherwise both are the time of one
 /// run, which need not be a tick.</param>
-/// <param name="Until">The end of the time that its last run covers. An instance adds it if it is missing, also after a released
-/// one has removed it.</param>
+/// <param name="Until">The end of the time that its last run covers. An instance adds it if it is missing.</param>
 internal sealed record RunRequest(
     DateTimeOffset First, DateTimeOffset Last, bool IsRange,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? Until = null)
@@ -128,15 +126,11 @@ internal sealed record OpenRun(
 /// <param name="IsStuck">Whether only an operator can end the wait.</param>
 /// <param name="NextTick">The tick after it; null if there is none.</param>
 /// <param name="IsCancelled">Whether an operator has cancelled the tick.</param>
-/// <param name="HasWaiters">Whether each instance that waits has a <see cref="WaiterNode"/>. A wait that an earlier version has
-/// stored lacks this property.</param>
+/// <param name="HasWaiters">Whether each instance that waits has a <see cref="WaiterNode"/>. A stored wait can lack this
+/// property.</param>
 internal sealed record TickWait(
     DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, DateTimeOffset? NextTick, bool IsCancelled,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false)
-{
-    /// <summary>It is only written, because an instance of 0.7.0 rejects a control znode without it.</summary>
-    public IReadOnlyList<string> Met => [];
-}
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false);
 
 /// <summary>The times between two bounds, without them.</summary>
 internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before);

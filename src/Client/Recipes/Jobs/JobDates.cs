@@ -25,7 +25,7 @@ internal sealed record JobDates(
             gaps = [new(gaps[0].After, gaps.Take(2).Max(static gap => gap.Before)), .. gaps.Skip(2)];
         state = state with { Excluded = gaps.Count > 0 ? gaps : null };
 
-        // Released instances know only the cursor, and a fill ends there.
+        // A fill ends at the cursor.
         var first = state.Due(schedule).EndOf(state.Cursor);
         return first == schedule.EndOf(state.Cursor) ? state : state.AdvancedTo(first > now ? now : first - JobSchedule.Precision);
     }

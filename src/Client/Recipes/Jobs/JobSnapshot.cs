@@ -40,7 +40,7 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
     /// <summary>The end of the time that a request will cover. Until an instance has stored it, this is an upper bound.</summary>
     internal DateTimeOffset EndOf(RunRequest request) => request.Until ?? ResultAfter(request.Last);
 
-    /// <summary>A run that may cover a time. A released instance has started it, so its end is unknown.</summary>
+    /// <summary>A run that may cover a time. It has started without a record, so its end is unknown.</summary>
     internal ResultName? UnboundedRunAt(DateTimeOffset time) =>
         Record.Ranges.FirstOrDefault(range => range.IsUnbounded && range.From <= time && time < ResultAfter(range.From))?.Owner;
 

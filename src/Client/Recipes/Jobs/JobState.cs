@@ -13,7 +13,7 @@ namespace Coordination.Client.Recipes;
 /// <param name="Running">The ticks that were claimed and have no result, in order. A requested run can be after the
 /// cursor.</param>
 /// <param name="Last">The result of the latest tick that was not skipped.</param>
-/// <param name="Dates">The dates that were stored with the schedule; null if version 0.5.0 or earlier wrote last.</param>
+/// <param name="Dates">The dates that were stored with the schedule; a stored state can lack them.</param>
 /// <param name="Excluded">The periods after the cursor that were outside earlier dates, in order; null for none.</param>
 /// <param name="Removal">Null unless the job's entry has left the configuration, and can undo that.</param>
 internal sealed record JobState(

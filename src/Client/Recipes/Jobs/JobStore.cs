@@ -5,7 +5,7 @@ namespace Coordination.Client.Recipes;
 /// <summary>Writes the changes that an instance makes to its job.</summary>
 internal sealed class JobStore(DistributedJob job)
 {
-    // An operator reads the results after a fill, and so do released instances of the dependent jobs.
+    // An operator reads the results after a fill.
     private const int MinKeptRuns = 1000;
 
     // Keeps the transaction small after the number of kept results was reduced.

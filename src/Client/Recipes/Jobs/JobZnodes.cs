@@ -186,7 +186,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             HasRecord = record is not null,
             ControlTime = control?.Stat.Ctime ?? 0,
         };
-        // An earlier version has set the state without the record.
+        // A stored state can have been set without the record.
         return (job, record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid));
     }
 

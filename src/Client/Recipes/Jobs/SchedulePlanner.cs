@@ -61,7 +61,7 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         bool isRollback = next is { } first && snapshot.Record.At(first)?.ForeignTick == first;
         bool hasSameTicks = isOwn || JobRemoval.IsUndoneBy(Job, state, now)
             || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
-        // Released instances store no dates, but their next tick shows that no earlier one was due.
+        // A stored state can lack the dates, but its next tick shows that no earlier one was due.
         var oldDates = state.Dates ?? new JobDates(StartAt: hasSameTicks ? state.Frontier : null);
         if (!hasSameTicks && !isRollback)
             state = state.AdvancedTo(now);

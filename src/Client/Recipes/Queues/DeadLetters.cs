@@ -103,7 +103,7 @@ public sealed partial class DeadLetters
     // The names of elements repeat after the server has deleted the empty queue, but fencing tokens do not.
     internal string PathOf(long fencingToken) => FormattableString.Invariant($"{Path}/dead-{fencingToken:x16}");
 
-    // A dead letter of version 0.3.0 has no id in its cause.
+    // The cause of a stored dead letter can lack the id.
     internal Guid IdOf(string name, Stat stat, DeadLetterCause? cause) =>
         cause?.Id ?? ElementId.Of(_client, $"{Path}/{name}", stat);
 

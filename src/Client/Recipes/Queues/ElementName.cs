@@ -6,8 +6,8 @@ namespace Coordination.Client.Recipes;
 /// <summary>The names of elements, which are Curator's. Their byte order is the order of the queue, until the counter
 /// overflows.</summary>
 /// <remarks>An element that waits for a retry has the name of a delayed one: <c>queue-|TIME|ATTEMPTS~PRIORITY~ID_SINCE_COUNTER</c>.
-/// One that was put back begins like a new one: <c>queue-PRIORITYPOSITION~PRIORITY~ID__COUNTER</c>. Version 0.3.0 ignores the
-/// part after the second tilde, and writes only the counter there.</remarks>
+/// One that was put back begins like a new one: <c>queue-PRIORITYPOSITION~PRIORITY~ID__COUNTER</c>. A stored name can have only
+/// the counter after the second tilde.</remarks>
 internal static class ElementName
 {
     internal const string Prefix = "queue-";

@@ -19,7 +19,7 @@ public sealed record JobsModel(JobReport Report, string Search, JobGrid Grid, in
             report with { Jobs = [.. jobs.Select(static job => Job.Of(job.Status))] }, request.Query("search"),
             JobGrid.Of(request, jobs), page, pages);
 
-        // The search does not add the results of released instances to the periods.
+        // The search does not add the results that a job's record lacks to the periods.
         async Task<(DistributedJobStatus Status, List<ResultName> Results)> CompleteAsync(DistributedJobStatus job)
         {
             if (await JobWorkflow.TryReadAsync(request, job.Path) is not { } status)

@@ -22,14 +22,17 @@ public sealed class SiloVersionCheckTests
     {
         _check.Observe([s_old]);
         var failure = Assert.Throws<UnsupportedSiloException>(() => _check.Observe([s_old with { Heartbeat = 6 }]));
-        Assert.StartsWith("silo 2 at old:2181 runs a version before 0.7.0", failure.Message);
+        Assert.StartsWith("silo 2 at old:2181 runs a version before 0.8.0", failure.Message);
     }
 
-    [Fact]
-    public void New_entry_is_rejected_only_without_times()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("tick-time=2000")]
+    public void New_entry_is_rejected_only_without_the_mark(string? options)
     {
+        var entry = s_old.Entry with { Times = new SiloTimes(10_000, 8_000, 2_000), Options = options };
         _check.Observe([]);
-        _check.Observe([s_old with { Entry = s_old.Entry with { Times = new SiloTimes(10_000, 8_000, 2_000) } }]);
-        Assert.Throws<UnsupportedSiloException>(() => _check.Observe([s_old]));
+        _check.Observe([s_old with { Entry = entry with { Options = "tick-time=2000 proves" } }]);
+        Assert.Throws<UnsupportedSiloException>(() => _check.Observe([s_old with { Entry = entry }]));
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Coordination.Server.Cluster;
 using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Cluster;
@@ -42,5 +43,10 @@ internal sealed class TestSiloTable(Guid self) : ISiloTable
         Task.FromResult(_heartbeats.TryRemove(KeyValuePair.Create(silo.Identity, silo.Heartbeat)));
 
     private static SiloRecord RecordOf(KeyValuePair<Guid, long> silo, int place) => new(
-        new SiloEntry(silo.Key, $"silo{place}:2181", SiloRole.Participant, 1) { Times = s_times }, place + 1, place, silo.Value);
+        new SiloEntry(silo.Key, $"silo{place}:2181", SiloRole.Participant, 1)
+        {
+            Times = s_times,
+            Options = SiloVersionCheck.Mark,
+        },
+        place + 1, place, silo.Value);
 }

@@ -21,7 +21,7 @@ internal sealed class SimulatedLogGrain(World world)
     /// <summary>The number of calls that have reached a sequencer grain.</summary>
     public int SequencerCalls { get; private set; }
 
-    /// <summary>Whether the writer has a sequencer grain, unlike a silo of 0.7.0.</summary>
+    /// <summary>Whether the other silos can find the sequencer grain of the writer.</summary>
     public bool HasSequencer { get; set; } = true;
 
     public Task<byte[]?> CallAsync(SimulatedSilo caller, byte[] message) =>

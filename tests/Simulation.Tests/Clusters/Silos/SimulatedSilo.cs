@@ -180,6 +180,7 @@ internal sealed class SimulatedSilo
             Replica.Identity, $"10.0.0.{1 + Index}:2181", Role, World.Mutations.DeclaredLevel(Level))
         {
             Times = _lease.ToTimes(SyncLimit, Permission),
+            Options = SiloVersionCheck.Mark,
         };
         _number = await _silos.RegisterAsync(entry, default);
         EnteredAt = World.Simulator.Now;

@@ -5,7 +5,7 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>The options that silos and tools need, from the instance that wrote last.</summary>
 /// <remarks>The paths lack that instance's root. <c>Path</c> is the job's own, from which a reader derives the root. It is null if
-/// it is too long, or if version 0.4.0 wrote last.</remarks>
+/// it is too long, and a stored policy can lack it.</remarks>
 internal sealed record JobPolicy(
     IReadOnlyList<string> DependsOn, MissedTickPolicy MissedTicks, OverlapPolicy Overlap, string? TimeZone, TimeSpan? TimeLimit,
     string? Path = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasMissedTicks = false)

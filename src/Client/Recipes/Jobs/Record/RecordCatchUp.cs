@@ -1,7 +1,7 @@
 namespace Coordination.Client.Recipes;
 
-/// <summary>Adds to a record what released instances have done, which write only results. Time whose result they have deleted
-/// becomes unknown.</summary>
+/// <summary>Adds the results that a job's record lacks. Stored jobs can have results that were written without updating the
+/// record. Time whose result was deleted becomes unknown.</summary>
 internal static class RecordCatchUp
 {
     /// <summary>The results that the record of a snapshot lacks.</summary>

@@ -4,8 +4,7 @@ using System.Text.Json.Serialization;
 namespace Coordination.Client.Recipes;
 
 /// <summary>The data of the znode <c>tick-record</c> of a job: the state of each tick, independent of the kept results.</summary>
-/// <remarks>It is a separate znode because released instances rewrite the others without the properties that they do not know. It
-/// never permits a claim by itself, so those instances can ignore it.</remarks>
+/// <remarks>It never permits a claim by itself, so a stored job can lack it, or have results that it lacks.</remarks>
 /// <param name="Cursor">The cursor at the time of the write. Later ticks are missing from the ranges.</param>
 /// <param name="Next">The next tick at that time.</param>
 /// <param name="LastRun">The last requested run at that time.</param>
@@ -15,7 +14,7 @@ namespace Coordination.Client.Recipes;
 /// <param name="Forced">The ticks whose next start ignores the dependencies.</param>
 /// <param name="Forgotten">How many ranges without a success were deleted at the size limit.</param>
 /// <param name="IsFillNext">Whether the last start was a scheduled tick, while a fill or a retry was waiting.</param>
-/// <param name="FirstTick">The tick with which the job began; null if that is unknown. Version 0.4.0 removes it.</param>
+/// <param name="FirstTick">The tick with which the job began; null if that is unknown.</param>
 internal sealed record TickRecord(
     DateTimeOffset Cursor, DateTimeOffset? Next, long LastRun, JobPolicy? Policy, IReadOnlyList<TickRange> Ranges,
     IReadOnlyList<WaitingRetry> Retries, IReadOnlyList<DateTimeOffset> Forced, long Forgotten, bool IsFillNext,
@@ -103,7 +102,7 @@ internal sealed record TickRange(
     /// <summary>The same tick, unless it has only moved to a later time.</summary>
     internal DateTimeOffset? RemovedTick => Replacement?.Tick < From ? ForeignTick : null;
 
-    /// <summary>Whether a released instance has started the run, so that its end is unknown. Such a range is shorter than any
+    /// <summary>Whether the run has started without a record, so that its end is unknown. Such a range is shorter than any
     /// tick.</summary>
     internal bool IsUnbounded => Owner is not null && Until - From < JobSchedule.Precision;
 }
