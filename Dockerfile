@@ -5,7 +5,7 @@ COPY . .
 RUN sh docker/publish.sh /image linux-musl
 
 FROM mcr.microsoft.com/dotnet/aspnet:11.0-alpine
-LABEL org.opencontainers.image.title=Coordination org.opencontainers.image.version=0.8.0
+LABEL org.opencontainers.image.title=Coordination org.opencontainers.image.version=0.9.0
 # krb5-libs is for logins with Kerberos, tini for entrypoint.sh, and tzdata for the time zones of `coordination cron`.
 RUN apk add --no-cache krb5-libs tini tzdata && mkdir /data && chown "$APP_UID" /data
 COPY --from=build /image /

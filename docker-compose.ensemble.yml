@@ -8,7 +8,7 @@
 name: coordination-ensemble
 
 x-silo: &silo
-  image: coordination:0.8.0
+  image: coordination:0.9.0
   # silo1 builds it for all three.
   pull_policy: never
   restart: unless-stopped

@@ -9,7 +9,7 @@
 name: coordination
 
 x-silo: &silo
-  image: coordination:0.8.0
+  image: coordination:0.9.0
   # silo1 builds it for all.
   pull_policy: never
   restart: unless-stopped

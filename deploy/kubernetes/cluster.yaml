@@ -95,7 +95,7 @@ spec:
             matchLabels: *labels
       containers:
         - name: silo
-          image: coordination:0.8.0
+          image: coordination:0.9.0
           imagePullPolicy: Never
           env:
             - name: COORDINATION_DATABASE

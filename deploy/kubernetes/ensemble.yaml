@@ -147,7 +147,7 @@ spec:
                     app.kubernetes.io/instance: "coordination"
       containers:
         - name: silo
-          image: coordination:0.8.0
+          image: coordination:0.9.0
           imagePullPolicy: Never
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -68,7 +68,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: silo
-          image: coordination:0.8.0
+          image: coordination:0.9.0
           imagePullPolicy: Never
           env:
             # For the probes.

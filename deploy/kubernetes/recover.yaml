@@ -18,7 +18,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: recover
-          image: coordination:0.8.0
+          image: coordination:0.9.0
           imagePullPolicy: Never
           args: [ensemble, recover, --data-dir, /data]
           # A quota can require all four. If your silos have more memory, give this Job as much.

@@ -28,7 +28,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: restore
-          image: coordination:0.8.0
+          image: coordination:0.9.0
           imagePullPolicy: Never
           args: [restore, /backups/FILE, --data-dir, /data]
           # A quota can require all four. If your silos have more memory, give this Job as much.

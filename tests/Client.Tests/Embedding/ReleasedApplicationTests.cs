@@ -132,4 +132,7 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
 
     public sealed class EighthRelease()
         : ReleasedApplicationTests("e62092d6", "Silo_1938f", new(2027, 1, 5, 10, 9, 33, TimeSpan.Zero), tickCount: 6);
+
+    public sealed class NinthRelease()
+        : ReleasedApplicationTests("2a6ad46c", "Silo_72582", new(2027, 1, 8, 21, 36, 57, TimeSpan.Zero), tickCount: 6);
 }

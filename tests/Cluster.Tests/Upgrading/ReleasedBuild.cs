@@ -33,8 +33,8 @@ internal static class ReleasedBuild
         "-p:UseSharedCompilation=true", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
         "-p:GenerateDocumentationFile=false", "-p:CompileReadyToRun=true", "-p:NuGetAudit=false",
         "-p:SatelliteResourceLanguages=en",
-        // The release was written for .NET 10. It is built for that version, and runs on the present runtime.
-        "-p:LangVersion=14", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major",
+        // A release can be written for an earlier .NET. It is built for that version, and runs on the present runtime.
+        "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major",
     ];
 
     private static readonly TimeSpan s_maxBuild = TimeSpan.FromMinutes(20);
@@ -67,7 +67,7 @@ internal static class ReleasedBuild
         {
             string output = Path.Combine(programs, project);
             Directory.CreateDirectory(Path.GetDirectoryName(output)!);
-            Directory.Move(Path.Combine(source, project, "bin", "packages", "Release", "net10.0"), output);
+            Directory.Move(Directory.GetDirectories(Path.Combine(source, project, "bin", "packages", "Release")).Single(), output);
             UseCompiledLibraries(output);
         }
 

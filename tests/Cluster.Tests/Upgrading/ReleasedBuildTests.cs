@@ -11,7 +11,7 @@ public sealed class ReleasedBuildTests
     {
         var silo = BuiltProgram.StartInfo((await ReleasedVersion.LatestAsync()).SiloAssembly);
         silo.ArgumentList.Add("--version");
-        Assert.Contains("-coordination-0.7.0", await ClientProgram.RunAsync(silo, "dotnet-sdk-11.0", Wait.Timeout));
+        Assert.Contains("-coordination-0.8.0", await ClientProgram.RunAsync(silo, "dotnet-sdk-11.0", Wait.Timeout));
     }
 
     [Fact]

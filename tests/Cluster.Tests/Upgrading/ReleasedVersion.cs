@@ -9,8 +9,8 @@ namespace Coordination.Cluster.Tests.Upgrading;
 /// level <c>release</c>.</remarks>
 internal sealed class ReleasedVersion
 {
-    private const string LatestCommit = "e62092d6e531501a34c9f60475eb32c51480dc3b";
-    private const string UnsupportedCommit = "5578a7aa0382badbbc89ee7204b9d03408729906";
+    private const string LatestCommit = "2a6ad46cc9c1caa68b5e5ee648f9df2bbb9b79bd";
+    private const string UnsupportedCommit = "e62092d6e531501a34c9f60475eb32c51480dc3b";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
     // A build that has failed is not repeated for each test.
@@ -39,10 +39,10 @@ internal sealed class ReleasedVersion
     /// <summary>The same program, compiled against the released libraries.</summary>
     internal ProcessStartInfo Client => BuiltProgram.StartInfo(Path.Combine(_folder, ClientProject, $"{ClientAssembly}.dll"));
 
-    /// <summary>0.7.0, which runs beside today's version.</summary>
+    /// <summary>0.8.0, which runs beside today's version.</summary>
     internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
 
-    /// <summary>The silo of 0.6.0, which must be stopped before today's version serves.</summary>
+    /// <summary>The silo of 0.7.0, which must be stopped before today's version serves.</summary>
     internal static Task<ReleasedVersion> UnsupportedAsync() => OfAsync(UnsupportedCommit, SiloProject);
 
     private static async Task<ReleasedVersion> OfAsync(string commit, params string[] projects) =>

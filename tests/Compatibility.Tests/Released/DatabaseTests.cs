@@ -49,4 +49,6 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
     public sealed class SeventhRelease() : DatabaseTests("5578a7aa/database");
 
     public sealed class EighthRelease() : DatabaseTests("e62092d6/database");
+
+    public sealed class NinthRelease() : DatabaseTests("2a6ad46c/database");
 }

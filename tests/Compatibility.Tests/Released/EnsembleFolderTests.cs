@@ -68,6 +68,8 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     public sealed class EighthRelease() : WithMemberFile("e62092d6", level: 7);
 
+    public sealed class NinthRelease() : WithMemberFile("2a6ad46c", level: 7);
+
     /// <summary>These folders have format level 6 or higher, and the file <c>member</c>.</summary>
     public abstract class WithMemberFile(string release, int level) : EnsembleFolderTests(release)
     {

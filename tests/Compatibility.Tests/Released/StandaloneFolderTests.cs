@@ -48,4 +48,11 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
     {
         protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
     }
+
+    public sealed class NinthRelease() : StandaloneFolderTests("2a6ad46c");
+
+    public sealed class NinthReleaseWithValueFiles() : StandaloneFolderTests("2a6ad46c", "values-folder")
+    {
+        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
+    }
 }

@@ -52,6 +52,8 @@ public abstract class ToolFileTests(string release)
 
     public sealed class EighthRelease() : WithChangeFiles("e62092d6");
 
+    public sealed class NinthRelease() : WithChangeFiles("2a6ad46c");
+
     public abstract class WithChangeFiles(string release) : ToolFileTests(release)
     {
         [Fact]

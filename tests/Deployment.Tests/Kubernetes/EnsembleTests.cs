@@ -56,10 +56,9 @@ public sealed class EnsembleTests(TestCluster cluster)
     {
         await cluster.LoadReleaseAsync();
         await using var place = await TestNamespace.CreateAsync(cluster);
-        // The chart of 0.7.0 has no logs for `helm test`.
-        await place.RunAsync($"cd \"$STATE/released\"\n{Replace(await Manual.ReadInstallationAsync(), " --logs", "")}");
+        await place.RunAsync($"cd \"$STATE/released\"\n{await Manual.ReadInstallationAsync()}");
         await using var client = await RecordingClient.StartAsync(place);
-        await place.WaitForOutputAsync("coordination-0", "-coordination-0.7.0, built");
+        await place.WaitForOutputAsync("coordination-0", "-coordination-0.8.0, built");
 
         string upgrade = await Manual.ReadAsync("image.tag=");
         Assert.Equal(2, await place.History.CountFewestUpAsync(() => place.RunAsync(upgrade)));

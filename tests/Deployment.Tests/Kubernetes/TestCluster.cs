@@ -9,7 +9,7 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
 {
     public const string Collection = "kubernetes";
 
-    private const string ReleasedCommit = "e62092d6e531501a34c9f60475eb32c51480dc3b";
+    private const string ReleasedCommit = "2a6ad46cc9c1caa68b5e5ee648f9df2bbb9b79bd";
     private const string Ready = "ready ";
 
     private static readonly string s_scripts = Path.Combine(RepositoryRoot.Path, "tests/Deployment.Tests/Kubernetes/Cluster");

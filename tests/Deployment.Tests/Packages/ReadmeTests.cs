@@ -8,8 +8,8 @@ namespace Coordination.Deployment.Tests.Packages;
 [Collection(PackagesCollection.Name)]
 public sealed class ReadmeTests(PackedLibraries packages)
 {
-    private const string ReleasedCommit = "e62092d6";
-    private const string ReleasedVersion = "0.7.0";
+    private const string ReleasedCommit = "2a6ad46c";
+    private const string ReleasedVersion = "0.8.0";
 
     private static readonly string[] s_libraries =
     [
@@ -133,7 +133,7 @@ public sealed class ReadmeTests(PackedLibraries packages)
             $"""
             git -C '{RepositoryRoot.Path}' archive {ReleasedCommit} | tar -x --exclude global.json
             dotnet pack -c Release -o '{feed}' libraries.slnx -p:BuildProjectReferences=true -p:RunAnalyzers=false \
-              -p:ShouldUnsetParentConfigurationAndPlatform=false -p:LangVersion=14 -p:TreatWarningsAsErrors=false
+              -p:ShouldUnsetParentConfigurationAndPlatform=false -p:TreatWarningsAsErrors=false
             """,
             TimeSpan.FromMinutes(15));
         return await packages.CreateFolderAsync("with-released-packages", feed);

@@ -1,0 +1,2 @@
+/taier/conf: ""
+/taier/conf/timeout: '6'
