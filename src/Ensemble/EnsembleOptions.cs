@@ -1,3 +1,4 @@
+using Coordination.Engine.Log;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Ensemble.Transport;
@@ -41,6 +42,9 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
 
     /// <inheritdoc cref="Members.MemberOptions.LastEpoch"/>
     public int LastEpoch { get; init; }
+
+    /// <inheritdoc cref="Members.MemberOptions.FormatLevel"/>
+    public int FormatLevel { get; init; } = LogFormat.EnsembleLevel;
 
     /// <inheritdoc cref="Repairing.RepairOptions.NoFounding"/>
     public bool NoFounding { get; init; }

@@ -45,6 +45,24 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
         Assert.Equal(ErrorCode.Ok, (await other.ExistsAsync("/of-both")).Error);
     }
 
+    [Theory]
+    [InlineData(7)]
+    [InlineData(6)]
+    public async Task Ensemble_bootstraps_at_the_lowest_level_of_its_servers(int level)
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Arguments = silo => silo == 2 ? ["--format-level", $"{level}"] : [] });
+        Assert.DoesNotContain("Raised the format level", ensemble.Output);
+
+        var founder = ensemble.Silos[0];
+        await founder.KillAsync();
+        founder.Version = SiloVersion.Current.With("--format-level", "5");
+        founder.LaunchAgain();
+
+        Assert.Equal(1, await founder.WaitForExitAsync(s_maxWait));
+        Assert.Contains($"the log has format level {level}, which is above --format-level 5", founder.StandardError);
+    }
+
     [Fact]
     public async Task Silo_does_not_start_with_an_unsupported_level()
     {

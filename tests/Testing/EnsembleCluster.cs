@@ -52,10 +52,6 @@ public sealed class EnsembleCluster : ITestCluster
     /// <inheritdoc cref="TestCluster.StartAsync"/>
     public Task StartAllAsync() => this.StartSilosAsync(Options.Silos, () => Launch());
 
-    /// <summary>Waits until the format level makes the leader the only writer.</summary>
-    public Task WaitUntilForwardingAsync() => Wait.UntilAsync(
-        () => this.Output.Contains("Raised the format level of the log to 7", StringComparison.Ordinal), () => this.Output);
-
     /// <summary>The server with an index, as <c>ID=HOST:PORT</c>.</summary>
     public string LineOf(int silo) => _lines[silo];
 

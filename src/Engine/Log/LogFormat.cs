@@ -9,7 +9,8 @@ internal static class LogFormat
 {
     public const int FirstLevel = 1;
 
-    /// <summary>The level of a new log of several silos, and of imports and backups. Higher levels only change rows.</summary>
+    /// <summary>The level of an empty log, and of imports and backups. Higher levels only change rows.</summary>
+    /// <remarks>All servers of an ensemble replay its log from this level, so it must equal that of 0.8.0.</remarks>
     public const int InitialLevel = 5;
 
     /// <summary>The highest level that this version supports.</summary>

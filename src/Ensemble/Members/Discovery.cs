@@ -116,6 +116,10 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             : null;
     }
 
+    /// <summary>Returns the highest format level that this server and all responding ones permit.</summary>
+    public int FindCommonFormatLevel() => _responses.Values.Select(static response => response.Report.FormatLevel).OfType<int>()
+        .Append(raft.Options.FormatLevel).Min();
+
     // The promises have made this import the only one, so the other voters only need empty folders. The absent ones keep their
     // votes, so a majority must respond. The others get a moment, because an ensemble that includes them has a spare voter.
     private IReadOnlyList<EnsembleServer>? TryBootstrapAfterSwitch()

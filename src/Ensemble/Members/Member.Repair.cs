@@ -94,6 +94,7 @@ internal sealed partial class Member
         {
             Term = Node.Term,
             HasLeader = Leader != MemberId.None,
+            FormatLevel = _raft.Options.FormatLevel,
             Committed = committed is { } row ? new LogMark(row.Term, row.Index) : null,
             CommittedChecksum = committed?.Checksum,
             Witnessed = witnessed,

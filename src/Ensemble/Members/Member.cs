@@ -277,15 +277,17 @@ internal sealed partial class Member
         var now = options.Time.GetUtcNow();
         int epoch = (int)Math.Max(Log.Last.Term, options.LastEpoch) + 1;
         var start = RowEntry.BeginEpoch(Log.Tail, epoch, now).Row;
+        // The level is a row, and no property of an empty folder, so that a server which joins later gets the same level.
+        var level = RowEntry.RaiseFormatLevel(start.AsTail(), _discovery.FindCommonFormatLevel(), now).Row;
         var id = new Guid([.. BitConverter.GetBytes(Id.Folder), .. BitConverter.GetBytes(options.Seed)]);
-        var state = new EnsembleState(id, start.LastZxid + 1, servers, Registrations: 0, Silos: [])
+        var state = new EnsembleState(id, level.LastZxid + 1, servers, Registrations: 0, Silos: [])
         {
             Predecessors = _repair.Predecessors,
             Origin = options.Origin,
         };
-        var members = RowEntry.ChangeState(start.AsTail(), state, changesMembers: true, now).Row;
+        var members = RowEntry.ChangeState(level.AsTail(), state, changesMembers: true, now).Row;
         _founding = new StoredMember(Id, new StoredState(epoch, MemberId.None, members.Position, state), members.AsTail(), []);
-        _disk.BeginWrite(new FolderWrite(null, Log.Tail, [start, members], _founding.State));
+        _disk.BeginWrite(new FolderWrite(null, Log.Tail, [start, level, members], _founding.State));
     }
 
     private void BeginAsFounder(StoredMember founded)

@@ -1,4 +1,5 @@
 using Coordination.Consensus;
+using Coordination.Engine.Log;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Storage;
@@ -37,6 +38,9 @@ internal sealed record MemberOptions
 
     /// <summary>A new ensemble begins after this epoch.</summary>
     public int LastEpoch { get; init; }
+
+    /// <summary>The highest format level that this server permits. A new ensemble begins at it.</summary>
+    public int FormatLevel { get; init; } = LogFormat.EnsembleLevel;
 
     /// <summary>The counter of a zxid at which the leader ends its epoch.</summary>
     public uint MaxCounter { get; init; } = 0xF000_0000;

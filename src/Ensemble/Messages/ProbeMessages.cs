@@ -27,6 +27,9 @@ internal sealed record FolderReport(
 
     public bool HasLeader { get; init; }
 
+    /// <summary>The server's <c>--format-level</c>; null if it does not report that.</summary>
+    public int? FormatLevel { get; init; }
+
     /// <summary>The last row that is committed and on the server's disk.</summary>
     public LogMark? Committed { get; init; }
 

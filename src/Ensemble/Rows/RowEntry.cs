@@ -37,6 +37,9 @@ internal sealed class RowEntry : Entry
     public static RowEntry BeginEpoch(LogTail previous, int epoch, DateTimeOffset now) =>
         Create(previous, Zxid.FirstOf(epoch), now, batch => batch.WriteEpoch(epoch, Guid.Empty));
 
+    public static RowEntry RaiseFormatLevel(LogTail previous, int level, DateTimeOffset now) =>
+        Create(previous, previous.LastZxid + 1, now, batch => batch.WriteFormatLevel(level));
+
     public static RowEntry ChangeState(LogTail previous, EnsembleState state, bool changesMembers, DateTimeOffset now) => Create(
         previous, previous.LastZxid + 1, now,
         batch => batch.WriteEnsemble([changesMembers ? (byte)1 : (byte)0, .. EnsembleJson.Encode(state)]));

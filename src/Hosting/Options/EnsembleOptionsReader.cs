@@ -47,6 +47,7 @@ internal static class EnsembleOptionsReader
             Priority = options[KnownOptions.LeaderPriority],
             Tls = secretFile is null || options.SiloTls is not null ? null : new SecretTls(ReadSecret(secretFile)),
             LastEpoch = Engine.Zxid.EpochOf(options.FirstZxid),
+            FormatLevel = options[KnownOptions.FormatLevel],
             NoFounding = options[KnownOptions.NoFounding],
             NoEmptyFounding = KnownOptions.NoFounding.Text(values) is null && !options.IsZooCfgOfOneServer
                 && servers.Count(static server => server.Role == SiloRole.Participant) < MinVotersForImplicitFounding,

@@ -17,7 +17,7 @@ internal sealed partial class FormatLevelKeeper(
     // change the zxid of imported data, and close the way back before the new version has done any work.
     private const long StandaloneBytes = 16 << 20;
 
-    // A new ensemble writes in turns until the level is raised, which is several times slower.
+    // Several silos write in turns until the level is raised, which is several times slower.
     private static readonly TimeSpan _untilForwarding = TimeSpan.FromMilliseconds(100);
 
     private int MaxLevel =>

@@ -24,7 +24,6 @@ public sealed class ClientNameTests : IDisposable
     public async Task Every_silo_shows_a_name_also_after_the_session_has_moved()
     {
         await using var cluster = await EnsembleCluster.StartAsync(Options);
-        await cluster.WaitUntilForwardingAsync();
         await using var client = await ConnectAsync(new() { ConnectionString = string.Join(',', cluster.EndPoints) });
         var session = client.Session!;
         await client.CreateAsync("/before");

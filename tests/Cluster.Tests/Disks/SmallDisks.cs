@@ -168,7 +168,6 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
         for (int silo = 0; silo < smallDisks; silo++)
             await MountAsync(_ensemble.FolderOf(silo));
         await _ensemble.StartAllAsync();
-        await _ensemble.WaitUntilForwardingAsync();
     }
 
     private async Task<string> MountAsync(string folder)

@@ -18,7 +18,6 @@ public sealed class ForwardingTests
         var delay = TimeSpan.FromMilliseconds(4);
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { FlushDelay = delay, RoundTrip = delay });
-        await ensemble.WaitUntilForwardingAsync();
         for (int round = 0; round < ClusterSettings.Kills; round++)
         {
             int leader = await ensemble.FindLeaderAsync();
@@ -51,7 +50,6 @@ public sealed class ForwardingTests
             ClusterOptions.LongTimeouts with { Arguments = static _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="] });
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
-        await ensemble.WaitUntilForwardingAsync();
         int follower = (await ensemble.FindLeaderAsync() + 1) % 3;
         await using var client = await ensemble.ConnectAsync(follower);
         long before = (await client.CreateAsync("/znode", null)).Zxid;
@@ -74,7 +72,6 @@ public sealed class ForwardingTests
         await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
-        await ensemble.WaitUntilForwardingAsync();
         int leader = await ensemble.FindLeaderAsync();
         int[] followers = [(leader + 1) % 3, (leader + 2) % 3];
         await using var writer = await ensemble.ConnectAsync(leader);
@@ -107,7 +104,6 @@ public sealed class ForwardingTests
         await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
-        await ensemble.WaitUntilForwardingAsync();
         int leader = await ensemble.FindLeaderAsync();
         int[] followers = [(leader + 1) % 3, (leader + 2) % 3];
         await using var client = await ensemble.ConnectAsync(leader);
@@ -144,7 +140,6 @@ public sealed class ForwardingTests
         {
             Arguments = static silo => ["--extended-types-enabled", silo == 0 ? "false" : "true"],
         });
-        await ensemble.WaitUntilForwardingAsync();
         for (int silo = 0; silo < 3; silo++)
         {
             await using var client = await ensemble.ConnectAsync(silo);

@@ -16,7 +16,6 @@ public sealed class NarrowLinkTests
         // A row takes 1.6 s to both followers, which exceeds the election timeout. All rows outlast the lease.
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Networks = networks, Lease = ClusterOptions.Default.Lease });
-        await ensemble.WaitUntilForwardingAsync();
         await ensemble.HealthyRolesAsync(0);
         int follower = (await ensemble.FindLeaderAsync() + 1) % 3;
         var session = new ConnectParameters { SessionTimeout = TimeSpan.FromSeconds(40) };

@@ -20,7 +20,6 @@ public sealed class SlowDiskTests
             FlushDelay = TimeSpan.FromMilliseconds(500),
             RoundTrip = TimeSpan.FromMilliseconds(100),
         });
-        await ensemble.WaitUntilForwardingAsync();
         await ensemble.HealthyRolesAsync(0);
         int leader = await ensemble.FindLeaderAsync();
         int follower = (leader + 1) % 3;
@@ -62,7 +61,6 @@ public sealed class SlowDiskTests
         await using var ensemble = new EnsembleCluster(options.WithReferences(hasReferences));
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
-        await ensemble.WaitUntilForwardingAsync();
         int stalled = (await ensemble.FindLeaderAsync() + (isLeader ? 0 : 1)) % 3;
         int other = (stalled + 1) % 3;
         await ensemble.HealthyRolesAsync(other);

@@ -15,7 +15,6 @@ public sealed class StalledSiloTests
         await using var ensemble = new EnsembleCluster(options);
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
-        await ensemble.WaitUntilForwardingAsync();
         int leader = await ensemble.FindLeaderAsync();
         int stalled = (leader + 1) % 3;
         long began = MachineWatch.Begin();
