@@ -4,8 +4,8 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>The data of the znodes of jobs, partitions and dead letters. Readers ignore unknown properties, so later versions
-/// can add some.</summary>
+/// <summary>The data of the znodes of jobs, partitions and dead letters. Readers accept unknown properties, so later versions
+/// can add some. See <see cref="StoredRecord"/>.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]

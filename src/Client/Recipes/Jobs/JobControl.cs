@@ -13,7 +13,7 @@ namespace Coordination.Client.Recipes;
 /// <param name="Gaps">The periods before the cursor whose ticks were never claimed, in order.</param>
 internal sealed record JobControl(
     bool IsPaused, long LastRun, IReadOnlyList<RunRequest> Requests, IReadOnlyList<OpenRun> Runs, IReadOnlyList<TickWait> Waits,
-    IReadOnlyList<TickGap> Gaps)
+    IReadOnlyList<TickGap> Gaps) : StoredRecord
 {
     /// <summary>The limit of each list.</summary>
     internal const int MaxEntries = 100;
@@ -53,7 +53,7 @@ internal sealed record JobControl(
     /// <summary>Removes what a state makes obsolete.</summary>
     internal JobControl For(JobState state, TickRecord record) => this with
     {
-        Runs = [.. Runs.Where(run => run != OpenRun.Scheduled(run.Tick) && state.IsRunning(run.Tick))],
+        Runs = [.. Runs.Where(run => run.IsWorthStoring && state.IsRunning(run.Tick))],
         Waits = [.. Waits.Where(wait => IsOpen(wait.Tick, state, record))],
     };
 
@@ -72,7 +72,7 @@ internal sealed record JobControl(
 /// <param name="Until">The end of the time that its last run covers. An instance adds it if it is missing.</param>
 internal sealed record RunRequest(
     DateTimeOffset First, DateTimeOffset Last, bool IsRange,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? Until = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? Until = null) : StoredRecord
 {
     internal bool Contains(DateTimeOffset tick) => First <= tick && tick <= Last;
 
@@ -97,7 +97,7 @@ internal sealed record RunRequest(
         if (schedule.Next(First - JobSchedule.Precision) is not { } first || first > Last)
             return null;
         var last = schedule.Latest(first, Last);
-        return new RunRequest(first, last, true, schedule.EndOf(last));
+        return this with { First = first, Last = last, Until = schedule.EndOf(last) };
     }
 }
 
@@ -109,8 +109,10 @@ internal sealed record RunRequest(
 /// <param name="Message">Why it has failed.</param>
 /// <param name="IsCancelled">Whether an operator has cancelled the run.</param>
 internal sealed record OpenRun(
-    DateTimeOffset Tick, long Number, int Failures, DateTimeOffset? RetryAt, string? Message, bool IsCancelled)
+    DateTimeOffset Tick, long Number, int Failures, DateTimeOffset? RetryAt, string? Message, bool IsCancelled) : StoredRecord
 {
+    internal bool IsWorthStoring => this != Scheduled(Tick) || Unknown.Count > 0;
+
     /// <summary>The message of its result after a cancellation. It keeps the error for which a retry was due.</summary>
     internal string DescribeCancellation() =>
         Message is null ? JobControl.CancelledMessage : SchedulingRules.Shorten($"{JobControl.CancelledMessage} after: {Message}");
@@ -130,7 +132,7 @@ internal sealed record OpenRun(
 /// property.</param>
 internal sealed record TickWait(
     DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, DateTimeOffset? NextTick, bool IsCancelled,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false) : StoredRecord;
 
 /// <summary>The times between two bounds, without them.</summary>
-internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before);
+internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before) : StoredRecord;

@@ -5,7 +5,7 @@ namespace Coordination.Client.Recipes;
 /// <summary>The <see cref="DistributedJobOptions.StartAt"/> and <see cref="DistributedJobOptions.EndAt"/> of a job.</summary>
 internal sealed record JobDates(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? StartAt = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? EndAt = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? EndAt = null) : StoredRecord
 {
     /// <summary>Excludes the past time outside these dates, when a schedule with other dates replaces them.</summary>
     /// <remarks>Ticks within these dates can still be due, as during a pause. The cursor cannot pass those ticks, so the state

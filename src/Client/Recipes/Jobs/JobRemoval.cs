@@ -8,7 +8,7 @@ internal sealed record ReturnableEntry(DistributedJob Job, string Version);
 /// <summary>A removal that the entry undoes if it returns unchanged.</summary>
 /// <param name="Version">The hash of the entry's values.</param>
 /// <param name="Time">When the removal was recorded.</param>
-internal sealed record ReversibleRemoval(string Version, DateTimeOffset Time);
+internal sealed record ReversibleRemoval(string Version, DateTimeOffset Time) : StoredRecord;
 
 /// <summary>The changes of a job whose entry has left the configuration, so that no instance plans for it.</summary>
 internal static class JobRemoval

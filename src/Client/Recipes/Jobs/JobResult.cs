@@ -45,6 +45,10 @@ public sealed record JobResult
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal DateTimeOffset? NextTick { get; set; }
 
+    /// <inheritdoc cref="StoredRecord"/>
+    [JsonInclude, JsonExtensionData]
+    internal UnknownProperties Unknown { get; set; } = [];
+
     /// <summary>Whether an operator has recorded the success. It can then cover many ticks, and begin between two.</summary>
     internal bool IsMark => Outcome == JobOutcome.Succeeded && Attempts == 0;
 }

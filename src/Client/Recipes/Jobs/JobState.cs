@@ -20,7 +20,7 @@ internal sealed record JobState(
     string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JobDates? Dates = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<TickGap>? Excluded = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ReversibleRemoval? Removal = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ReversibleRemoval? Removal = null) : StoredRecord
 {
     private const string TypeName = "job";
     private const string RemovedSchedule = "removed";
@@ -87,6 +87,7 @@ internal sealed record JobState(
 /// <param name="TakeoverDelay">How long other instances wait after the loss of this attempt.</param>
 internal sealed record RunningTick(
     DateTimeOffset Tick, string? Claim, string Owner, DateTimeOffset Started, int Attempt, int Takeovers, TimeSpan TakeoverDelay)
+    : StoredRecord
 {
     internal JobResult ToResult(JobOutcome outcome, DateTimeOffset now, string? message) => new()
     {

@@ -9,6 +9,7 @@ namespace Coordination.Client.Recipes;
 internal sealed record JobPolicy(
     IReadOnlyList<string> DependsOn, MissedTickPolicy MissedTicks, OverlapPolicy Overlap, string? TimeZone, TimeSpan? TimeLimit,
     string? Path = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasMissedTicks = false)
+    : StoredRecord
 {
     private const int MaxPathBytes = 8000;
     private const int MaxOwnPathLength = 1000;

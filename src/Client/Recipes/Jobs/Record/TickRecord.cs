@@ -18,7 +18,7 @@ namespace Coordination.Client.Recipes;
 internal sealed record TickRecord(
     DateTimeOffset Cursor, DateTimeOffset? Next, long LastRun, JobPolicy? Policy, IReadOnlyList<TickRange> Ranges,
     IReadOnlyList<WaitingRetry> Retries, IReadOnlyList<DateTimeOffset> Forced, long Forgotten, bool IsFillNext,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? FirstTick = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? FirstTick = null) : StoredRecord
 {
     internal const int MaxBytes = 32_000;
 
@@ -93,7 +93,7 @@ internal sealed record TickRange(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ResultName? Owner = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Replacement? Replacement = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PrematureJobs = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsMissed = false)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsMissed = false) : StoredRecord
 {
     /// <summary>The tick of another schedule to which the range belongs; null for any other range. See
     /// <see cref="ScheduleChange"/>.</summary>
@@ -110,10 +110,10 @@ internal sealed record TickRange(
 /// <summary>The time whose state a skipped range takes, for dependents whose next tick is not before <c>Next</c>. After missed
 /// ticks, these are the latest due tick and its successor. After a change of the schedule, <c>Next</c> is the skipped tick, so that
 /// the replacement serves all dependents.</summary>
-internal sealed record Replacement(DateTimeOffset Tick, DateTimeOffset Next);
+internal sealed record Replacement(DateTimeOffset Tick, DateTimeOffset Next) : StoredRecord;
 
 /// <summary>A requested run between a failed attempt and the next one.</summary>
-internal sealed record WaitingRetry(OpenRun Run, DateTimeOffset Started, int Attempt, int Takeovers)
+internal sealed record WaitingRetry(OpenRun Run, DateTimeOffset Started, int Attempt, int Takeovers) : StoredRecord
 {
     internal RunningTick ToEntry() => new(Run.Tick, null, "", Started, Attempt, Takeovers, TimeSpan.Zero);
 }
