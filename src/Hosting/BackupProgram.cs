@@ -27,12 +27,7 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
     {
         // Its copies may have been failing for days before a restart, so only a success shows that a failure can be transient.
         task.IsStuckAtOnce = !_proven.ContainsKey(task);
-        using var process = Process.Start(new ProcessStartInfo(path, [file])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
+        using var process = Start(file);
         task.Progressed(timeout);
         process.StandardInput.Close();
         using StreamReader standardOutput = process.StandardOutput, standardError = process.StandardError;
@@ -58,6 +53,20 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
             LogOutput(Printable.Line(text));
         throw new IOException(
             exitCode is null ? $"{path} was killed after {timeout.TotalSeconds:0} s" : $"{path} has exited with {exitCode}");
+    }
+
+    private Process Start(string file)
+    {
+        var startInfo = new ProcessStartInfo(path, [file])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        // The program of a killed silo would have no time limit, and would run beside that of the restarted silo.
+        if (OperatingSystem.IsLinux() || OperatingSystem.IsWindows())
+            startInfo.KillOnParentExit = true;
+        return Process.Start(startInfo)!;
     }
 
     private static async Task<string> ReadEndAsync(StreamReader reader, CancellationToken cancellationToken)

@@ -4,8 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Coordination.Storage;
 
 /// <summary>Makes files and folders durable, and reports each failure.</summary>
-/// <remarks>On Unix, the flush of .NET 10 ignores the result of fsync, so BannedSymbols.txt bans it. After a failure the caller
-/// must discard the file: the kernel may have dropped its pages, and the next flush then succeeds without them.</remarks>
+/// <remarks>The flush of .NET ignores EROFS, which a file system reports after an error has made it read-only. So BannedSymbols.txt
+/// bans that flush. After a failure the caller must discard the file: the kernel may have dropped its pages, and the next flush
+/// then succeeds without them.</remarks>
 internal static class DiskSync
 {
     private const int Interrupted = 4;

@@ -99,6 +99,22 @@ public sealed class BackupProgramTests : IDisposable
         Assert.Matches(@"has been failing for \d s", findings);
     }
 
+    [LinuxFact]
+    public async Task Killed_silo_ends_its_program()
+    {
+        string held = _files.Combine("copy.lock");
+        WriteProgram("#!/bin/sh\nexec 9> \"$0.lock\"\nflock 9\ntouch \"$0.started\"\nexec sleep 600");
+        await using var silo = await StartWithDataAsync(Options);
+        await Wait.UntilAsync(() => File.Exists(_files.Combine("copy.started")));
+        Assert.False(IsLockFree());
+
+        await silo.KillAsync();
+
+        await Wait.UntilAsync(IsLockFree);
+
+        bool IsLockFree() => ChildProcess.Run(new ProcessStartInfo("flock", ["--nonblock", held, "true"])).ExitCode == 0;
+    }
+
     [Fact]
     public async Task Damaged_backup_is_not_copied_and_a_moved_one_is_not_written_again()
     {
