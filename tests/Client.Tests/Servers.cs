@@ -38,7 +38,7 @@ public sealed class Servers : IAsyncLifetime
     public static Task<SiloProcess> StartAsync(ServerKind kind, TimeSpan? tickTime = null, params string[] arguments) =>
         SiloProcess.StartAsync(Options(kind, tickTime) with { Arguments = arguments });
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var silo = StartAsync(ServerKind.Silo, null, "--gateway-port", $"{Gateway.Port}");
         _silo = await SiloInProcess.StartAsync(FreePort.Take());
@@ -54,7 +54,7 @@ public sealed class Servers : IAsyncLifetime
         _processes[ServerKind.Silo] = await silo;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_orleans is { IsCompletedSuccessfully: true })
             await (await _orleans).DisposeAsync();

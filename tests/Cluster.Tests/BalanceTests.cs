@@ -13,9 +13,9 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
 
     private readonly List<(CoordinationClient Client, long Session)> _clients = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_clients.Select(static one => one.Client.DisposeAsync().AsTask()));
+    public ValueTask DisposeAsync() => Task.WhenAll(_clients.Select(static one => one.Client.DisposeAsync().AsTask()));
 
     [Theory]
     [ClusteredModes]

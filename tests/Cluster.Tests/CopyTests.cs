@@ -113,11 +113,7 @@ public sealed class CopyTests
         {
             silo.Pause();
             // .NET would respect the locks of the paused process.
-            using (var cp = System.Diagnostics.Process.Start("cp", ["-a", silo.DataDirectory, copy.FolderOf(index)]))
-            {
-                Assert.True(cp.WaitForExit(Wait.Timeout));
-                Assert.Equal(0, cp.ExitCode);
-            }
+            ChildProcess.Expect("cp", "-a", silo.DataDirectory, copy.FolderOf(index));
             silo.Continue();
         }
     }

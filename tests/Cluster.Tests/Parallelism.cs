@@ -1,2 +1,2 @@
 // Each test starts several silos, and some measure time. .ci/run starts several of these processes, each with other classes.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -11,9 +11,9 @@ public sealed class SharedCluster : IAsyncLifetime
         ? cluster
         : _clusters[mode] = TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_clusters.Values.Where(static start => start.IsCompletedSuccessfully)
+    public ValueTask DisposeAsync() => Task.WhenAll(_clusters.Values.Where(static start => start.IsCompletedSuccessfully)
         .Select(static start => start.Result.DisposeAsync().AsTask()));
 }
 

@@ -1,12 +1,9 @@
 using System.Diagnostics;
-using System.Reflection;
-using Coordination.Deployment.Driver;
 
 return args switch
 {
-    ["storage-tests"] => await new QuickTestRun().RunAsync(Assembly.Load("Coordination.Storage.Tests")),
     ["first-line", var program, .. var arguments] => await ReadFirstLineAsync(program, arguments),
-    _ => throw new ArgumentException("usage: storage-tests | first-line PROGRAM [ARGUMENT]..."),
+    _ => throw new ArgumentException("usage: first-line PROGRAM [ARGUMENT]..."),
 };
 
 // Wine reports the errors of Windows only for a pipe that a Windows program has created.

@@ -47,13 +47,13 @@ public sealed class SecuredTests(SecuredTests.Server server, ITestOutputHelper o
         public SiloProcess Process { get; private set; } = null!;
 
         // The long timeout is that of frames_sent_together.py.
-        public async Task InitializeAsync() => Process = await SiloProcess.StartAsync(new SiloOptions
+        public async ValueTask InitializeAsync() => Process = await SiloProcess.StartAsync(new SiloOptions
         {
             TickTime = s_tickTime,
             Arguments = [.. Port.TlsArguments, .. Port.LoginArguments, "--max-session-timeout", "600000"],
         });
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             if (Process is not null)
                 await Process.DisposeAsync();

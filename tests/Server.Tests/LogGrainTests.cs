@@ -15,9 +15,9 @@ public sealed class LogGrainTests : IAsyncLifetime
 
     private ILogGrain Log => _silo.Grains.GetGrain<ILogGrain>(0);
 
-    public async Task InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
+    public async ValueTask InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

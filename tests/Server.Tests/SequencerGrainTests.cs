@@ -12,9 +12,9 @@ public sealed class SequencerGrainTests : IAsyncLifetime
 
     private ISequencerGrain Sequencer => _silo.Grains.GetGrain<ISequencerGrain>(0);
 
-    public async Task InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
+    public async ValueTask InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -9,14 +9,14 @@ public sealed class AppendTests : IAsyncLifetime
 
     private string LogPath => _folder.File("log.db");
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         SqliteLog.Create(LogPath, Guid.NewGuid());
         _log = SqliteLog.Open(LogPath);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         _folder.Dispose();

@@ -16,16 +16,16 @@ public sealed class CheckpointSpaceTests : IAsyncLifetime
 
     private long Length => new FileInfo(CheckpointPath).Length;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         string data = new('x', Size);
         SqliteCheckpoint.Create(
             CheckpointPath, Guid.NewGuid(), Changes.Genesis, Enumerable.Range(0, Count).Select(i => Changes.Put($"/{i}", data)));
         _checkpoint = SqliteCheckpoint.Open(CheckpointPath);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _checkpoint.DisposeAsync();
         _folder.Dispose();

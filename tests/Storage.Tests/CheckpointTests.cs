@@ -11,14 +11,14 @@ public sealed class CheckpointTests : IAsyncLifetime
 
     private string CheckpointPath => _folder.File("checkpoint.db");
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         SqliteCheckpoint.Create(CheckpointPath, Guid.NewGuid(), Changes.Genesis, [Changes.Put("/"), Changes.Put("/a", "A")]);
         _checkpoint = SqliteCheckpoint.Open(CheckpointPath);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _checkpoint.DisposeAsync();
         _folder.Dispose();

@@ -58,17 +58,12 @@ public sealed class DataFolderTests : IDisposable
         {
         }
         // With --no-fork, the process that holds the lock is the one that is killed.
-        using var other = Process.Start(new ProcessStartInfo("flock", ["--no-fork", Path.Combine(Folder, "lock"), "cat"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
-        await other.StandardInput.WriteLineAsync("locked");
-        Assert.Equal("locked", await other.StandardOutput.ReadLineAsync());
+        await using var other = new ChildProcess(new ProcessStartInfo("flock", ["--no-fork", Path.Combine(Folder, "lock"), "cat"]));
+        other.WriteLine("locked");
+        Assert.Equal("locked", await other.ReadLineAsync(Wait.Timeout));
         ExpectRejected("is in use by another process");
 
-        other.Kill(entireProcessTree: true);
-        await other.WaitForExitAsync();
+        await other.DisposeAsync();
         await using (Open())
         {
         }

@@ -8,14 +8,14 @@ public sealed class ReadTests : IAsyncLifetime
     private SqliteLog _log = null!;
     private LogTail _tail;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         SqliteLog.Create(_folder.File("log.db"), Guid.NewGuid());
         _log = SqliteLog.Open(_folder.File("log.db"));
         _tail = await _log.AppendRowsAsync(default, 1000);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         _folder.Dispose();

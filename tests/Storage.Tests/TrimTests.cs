@@ -9,14 +9,14 @@ public sealed class TrimTests : IAsyncLifetime
 
     private string LogPath => _folder.File("log.db");
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         SqliteLog.Create(LogPath, Guid.NewGuid());
         _log = SqliteLog.Open(LogPath, walLimitPages: 64);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         _folder.Dispose();

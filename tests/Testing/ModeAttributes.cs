@@ -1,26 +1,34 @@
 using System.Reflection;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Coordination.Testing;
 
 /// <summary>Runs a theory in several modes. <c>COORDINATION_MODES</c> chooses one of them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-[TraitDiscoverer("Coordination.Testing.ModesTraitDiscoverer", "Coordination.TestSupport")]
 public abstract class ModesAttribute(ClusterMode[] modes) : DataAttribute, ITraitAttribute
 {
     /// <summary>Whether each run has all modes.</summary>
     public bool Always { get; set; }
 
-    public IReadOnlyList<ClusterMode> Modes => modes;
+    /// <summary>The trait <c>Mode</c>, for each mode that <c>COORDINATION_MODES</c> can choose.</summary>
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() =>
+        Always ? [] : [.. modes.Select(static mode => KeyValuePair.Create("Mode", $"{mode}"))];
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod)
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new([.. ChooseModes().Select(static mode => new TheoryDataRow(mode))]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
+
+    private ClusterMode[] ChooseModes()
     {
         string? chosen = Always ? null : Environment.GetEnvironmentVariable("COORDINATION_MODES");
         if (string.IsNullOrEmpty(chosen))
-            return modes.Select(static mode => new object[] { mode });
+            return modes;
         if (!Enum.TryParse(chosen, out ClusterMode one) || !modes.Contains(one))
             throw new InvalidOperationException($"COORDINATION_MODES is '{chosen}', but the test has {string.Join(", ", modes)}");
-        return [[one]];
+        return [one];
     }
 }
 
@@ -31,12 +39,3 @@ public sealed class AllModesAttribute() : ModesAttribute(Enum.GetValues<ClusterM
 /// <summary>Runs a theory in the modes that have several silos.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ClusteredModesAttribute() : ModesAttribute([ClusterMode.Postgres, ClusterMode.LogGrain, ClusterMode.Ensemble]);
-
-/// <summary>Gives a theory the trait <c>Mode</c> for each mode that <c>COORDINATION_MODES</c> can choose.</summary>
-public sealed class ModesTraitDiscoverer : ITraitDiscoverer
-{
-    public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) =>
-        ((IReflectionAttributeInfo)traitAttribute).Attribute is ModesAttribute { Always: false } attribute
-            ? attribute.Modes.Select(static mode => KeyValuePair.Create("Mode", mode.ToString()))
-            : [];
-}

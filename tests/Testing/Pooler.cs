@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -11,9 +10,8 @@ public sealed class Pooler : IAsyncDisposable
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryDirectory _directory = new();
-    private readonly ProcessOutput _output = new();
     private readonly int _port = FreePort.Take();
-    private Process? _process;
+    private ChildProcess? _process;
 
     private Pooler()
     {
@@ -77,14 +75,12 @@ public sealed class Pooler : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_process is { HasExited: false })
+        if (_process is not null)
         {
-            UnixSignal.Send(_process.Id, UnixSignal.Terminate);
-            using var timeout = new CancellationTokenSource(s_timeout);
-            await _process.WaitForExitAsync(timeout.Token);
-            ProcessesOfThisRun.Remove(_process);
+            _process.Terminate();
+            await _process.WaitForExitAsync(s_timeout);
+            await _process.DisposeAsync();
         }
-        _process?.Dispose();
         _directory.Dispose();
     }
 
@@ -112,16 +108,11 @@ public sealed class Pooler : IAsyncDisposable
         ServerUser.Open(_directory);
         string configuration = _directory.Combine("pooler.conf");
         await File.WriteAllTextAsync(configuration, configure(_port, _directory.Path));
-        _process = new Process { StartInfo = ServerUser.StartInfo(program, [.. arguments, configuration]) };
-        _output.Capture(_process);
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        ProcessesOfThisRun.Add(_process);
+        _process = new ChildProcess(ServerUser.StartInfo(program, [.. arguments, configuration]));
         await Wait.UntilAsync(async () => _process.HasExited || await IsListeningAsync(), Failure);
         Assert.False(_process.HasExited, Failure());
 
-        string Failure() => $"the pooler does not start:\n{_output.All}";
+        string Failure() => $"the pooler does not start:\n{_process.Output}";
     }
 
     private async Task<bool> IsListeningAsync()

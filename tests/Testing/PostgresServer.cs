@@ -15,8 +15,7 @@ public sealed class PostgresServer : IAsyncDisposable
     private static readonly Lazy<Task<string>> s_newData = new(InitializeAsync);
 
     private readonly TemporaryDirectory _directory = new();
-    private readonly ProcessOutput _output = new();
-    private Process? _process;
+    private ChildProcess? _process;
     private bool _isPaused;
 
     private readonly string _addresses;
@@ -35,7 +34,7 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public string ConnectionString => $"Host=127.0.0.1;Port={Port};Username=coordination;Database=postgres";
 
-    public string Output => _output.All;
+    public string Output => _process?.Output ?? "";
 
     public bool IsRunning => _process is { HasExited: false } && !_isPaused;
 
@@ -43,7 +42,7 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private string DataFolder => Path.Combine(_directory.Path, "data");
 
-    private Process Current => _process ?? throw new InvalidOperationException("the database was never started");
+    private Process Current => _process?.Process ?? throw new InvalidOperationException("the database was never started");
 
     /// <summary>Creates a server and waits until it accepts connections.</summary>
     /// <param name="environment">Additional environment variables of the server.</param>
@@ -180,22 +179,17 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Starts the server again with its port and data, and waits until it accepts connections.</summary>
     public async Task StartAgainAsync()
     {
-        _process?.Dispose();
-        _output.Clear();
-        _process = new Process { StartInfo = StartInfo("postgres", [
+        await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
+        var startInfo = StartInfo("postgres", [
             "-D", DataFolder, "-p", Port.ToString(CultureInfo.InvariantCulture), "-k", DataFolder,
-            "-c", $"listen_addresses={_addresses}", "-c", "max_connections=100", "-c", "shared_buffers=32MB"]) };
+            "-c", $"listen_addresses={_addresses}", "-c", "max_connections=100", "-c", "shared_buffers=32MB"]);
         foreach (var (name, value) in _environment)
-            _process.StartInfo.Environment[name] = value;
-        _output.Capture(_process);
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        ProcessesOfThisRun.Add(_process);
+            startInfo.Environment[name] = value;
+        _process = new ChildProcess(startInfo);
         await Wait.UntilAsync(async () => Current.HasExited || (IsReady() && await IsListeningAsync()), s_maxStart, Failure);
         Assert.False(Current.HasExited, Failure());
 
-        string Failure() => $"PostgreSQL does not start:\n{_output.All}";
+        string Failure() => $"PostgreSQL does not start:\n{Output}";
     }
 
     /// <summary>Ends the server without a shutdown, like a crash.</summary>
@@ -236,7 +230,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         if (_process is { HasExited: false })
             await KillAsync();
-        _process?.Dispose();
+        await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
         _directory.Dispose();
     }
 
@@ -269,26 +263,14 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static async Task<string> RunAsync(string program, string[] arguments)
     {
-        using var process = new Process { StartInfo = StartInfo(program, arguments) };
-        var output = new ProcessOutput();
-        output.Capture(process);
-        process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        using var timeout = new CancellationTokenSource(s_maxStart);
-        await process.WaitForExitAsync(timeout.Token);
-        if (process.ExitCode != 0)
-            throw new InvalidOperationException($"{program} failed:\n{output.All}");
-        return output.All;
+        await using var process = new ChildProcess(StartInfo(program, arguments));
+        if (await process.WaitForExitAsync(s_maxStart) != 0)
+            throw new InvalidOperationException($"{program} failed:\n{process.Output}");
+        return process.Output;
     }
 
     // Keeps the owner and the permissions, which PostgreSQL checks.
-    private static void Copy(string from, string to)
-    {
-        using var copy = Process.Start("cp", ["-a", from, to]);
-        if (!copy.WaitForExit(s_maxStart) || copy.ExitCode != 0)
-            throw new InvalidOperationException($"{from} cannot be copied to {to}");
-    }
+    private static void Copy(string from, string to) => ChildProcess.Expect("cp", "-a", from, to);
 
     private async Task<bool> IsListeningAsync()
     {
@@ -305,8 +287,8 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     // A standby accepts read-only connections.
-    private bool IsReady() => _output.All.Contains("ready to accept connections", StringComparison.Ordinal)
-        || _output.All.Contains("ready to accept read-only connections", StringComparison.Ordinal);
+    private bool IsReady() => Output.Contains("ready to accept connections", StringComparison.Ordinal)
+        || Output.Contains("ready to accept read-only connections", StringComparison.Ordinal);
 
     private int[] Children()
     {
@@ -318,10 +300,5 @@ public sealed class PostgresServer : IAsyncDisposable
         ];
     }
 
-    private async Task WaitForExitAsync()
-    {
-        using var timeout = new CancellationTokenSource(s_maxStop);
-        await Current.WaitForExitAsync(timeout.Token);
-        ProcessesOfThisRun.Remove(Current);
-    }
+    private Task WaitForExitAsync() => _process!.WaitForExitAsync(s_maxStop);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Coordination.Testing;
@@ -23,18 +22,9 @@ public static class PreloadLibrary
         var command = new ProcessStartInfo("gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl"])
         {
             WorkingDirectory = RepositoryRoot.Path,
-            RedirectStandardError = true,
         };
-        try
-        {
-            using var compiler = Process.Start(command)!;
-            string messages = compiler.StandardError.ReadToEnd();
-            Assert.True(compiler.WaitForExit(Wait.Timeout) && compiler.ExitCode == 0, $"gcc fails for {source}:\n{messages}");
-            return library;
-        }
-        catch (Win32Exception missing)
-        {
-            throw new MissingProgramException("gcc", "gcc libc6-dev", missing);
-        }
+        var (exitCode, messages) = ChildProcess.Run(command, "gcc libc6-dev");
+        Assert.True(exitCode == 0, $"gcc fails for {source}:\n{messages}");
+        return library;
     }
 }

@@ -9,8 +9,7 @@ public sealed class SampleProcess : IAsyncDisposable
 
     private readonly IReadOnlyList<string> _arguments;
     private readonly Func<ProcessStartInfo> _program;
-    private readonly ProcessOutput _output = new();
-    private Process? _process;
+    private ChildProcess? _process;
 
     public SampleProcess(string name, IReadOnlyList<string> arguments, Func<ProcessStartInfo>? program = null)
     {
@@ -23,13 +22,15 @@ public sealed class SampleProcess : IAsyncDisposable
     public string Name { get; }
 
     /// <summary>The output since the last start.</summary>
-    public string Output => _output.All;
+    public string Output => Child.Output;
 
     public int ExitCode => Current.ExitCode;
 
     public bool HasExited => Current.HasExited;
 
-    private Process Current => _process ?? throw new InvalidOperationException($"{Name} was never started");
+    private Process Current => Child.Process;
+
+    private ChildProcess Child => _process ?? throw new InvalidOperationException($"{Name} was never started");
 
     /// <summary>Starts the process, or restarts it after its end.</summary>
     public void Start()
@@ -37,17 +38,8 @@ public sealed class SampleProcess : IAsyncDisposable
         var startInfo = _program();
         foreach (string argument in _arguments)
             startInfo.ArgumentList.Add(argument);
-        startInfo.RedirectStandardOutput = true;
-        startInfo.RedirectStandardError = true;
-        startInfo.UseShellExecute = false;
-        _output.Clear();
-        _process?.Dispose();
-        _process = new Process { StartInfo = startInfo };
-        _output.Capture(_process);
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        ProcessesOfThisRun.Add(_process);
+        _process?.Process.Dispose();
+        _process = new ChildProcess(startInfo);
     }
 
     /// <summary>Kills the process with SIGKILL, even if it is frozen.</summary>
@@ -75,22 +67,7 @@ public sealed class SampleProcess : IAsyncDisposable
     /// <summary>Fails the test if the process has ended by itself.</summary>
     public void CheckRuns() => Assert.False(Current.HasExited, $"{Name} has ended by itself:\n{Output}");
 
-    public async ValueTask DisposeAsync()
-    {
-        if (!Current.HasExited)
-        {
-            // The view has child processes.
-            Current.Kill(entireProcessTree: true);
-            await WaitForExitAsync();
-        }
-        Current.Dispose();
-    }
+    public ValueTask DisposeAsync() => Child.DisposeAsync();
 
-    public async Task WaitForExitAsync()
-    {
-        using var timeout = new CancellationTokenSource(_exitTimeout);
-        await Current.WaitForExitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Assert.True(Current.HasExited, $"{Name} still runs after {_exitTimeout.TotalSeconds} s:\n{Output}");
-        ProcessesOfThisRun.Remove(Current);
-    }
+    public Task WaitForExitAsync() => Child.WaitForExitAsync(_exitTimeout);
 }

@@ -13,29 +13,14 @@ internal sealed class ServerProcess
     private static readonly TimeSpan s_maxRelease = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentStack<ServerProcess> s_idle = new();
 
-    // Whether the silo has stopped and left the process running. Null if the process is not reusable.
-    private volatile TaskCompletionSource<bool>? _released;
+    private bool _isReusable;
     private int _silos;
 
-    private ServerProcess(ProcessStartInfo startInfo)
-    {
-        startInfo.RedirectStandardInput = startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        Process = new Process { StartInfo = startInfo };
-        Output.Capture(Process);
-        Process.OutputDataReceived += (_, line) =>
-        {
-            if (line.Data is null or StartupHook.Release)
-                _released?.TrySetResult(line.Data is not null);
-        };
-        Process.Start();
-        Process.BeginOutputReadLine();
-        Process.BeginErrorReadLine();
-        ProcessesOfThisRun.Add(Process);
-    }
+    private ServerProcess(ProcessStartInfo startInfo) => Child = new ChildProcess(startInfo);
 
-    public Process Process { get; }
+    public ChildProcess Child { get; }
 
-    public ProcessOutput Output { get; } = new();
+    public Process Process => Child.Process;
 
     /// <summary>Starts a program in a process of its own.</summary>
     public static ServerProcess Start(ProcessStartInfo startInfo)
@@ -55,11 +40,10 @@ internal sealed class ServerProcess
             server = new ServerProcess(startInfo);
         }
         else if (server.Process.HasExited)
-            throw new InvalidOperationException($"a process ended after its silo had stopped:\n{server.Output.All}");
-        ProcessesOfThisRun.Add(server.Process);
-        server.Output.Clear();
-        server._released = ++server._silos < MaxSilos ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-        server.Process.StandardInput.WriteLine(string.Join(' ', arguments.Select(Uri.EscapeDataString)));
+            throw new InvalidOperationException($"a process ended after its silo had stopped:\n{server.Child.Output}");
+        server.Child.ClearOutput();
+        server._isReusable = ++server._silos < MaxSilos;
+        server.Child.WriteLine(string.Join(' ', arguments.Select(Uri.EscapeDataString)));
         return server;
     }
 
@@ -67,25 +51,22 @@ internal sealed class ServerProcess
     /// <returns>False if the process still belongs to the caller.</returns>
     public async Task<bool> TryReleaseAsync()
     {
-        if (_released is not { } released)
+        if (!_isReusable)
             return false;
         try
         {
             using var timeout = new CancellationTokenSource(s_maxRelease);
             // A silo that has just been launched may not handle signals yet.
-            while (!Process.HasExited && !Output.All.Contains(SiloProcess.StartedText, StringComparison.Ordinal))
+            while (!Process.HasExited && !Child.Output.Contains(SiloProcess.StartedText, StringComparison.Ordinal))
                 await Task.Delay(20, timeout.Token);
-            await Process.StandardInput.WriteLineAsync(StartupHook.Release);
-            if (!await released.Task.WaitAsync(timeout.Token))
+            Child.WriteLine(StartupHook.Release);
+            if (!await Child.Lines.ReadAllAsync(timeout.Token).ContainsAsync(StartupHook.Release))
                 return false;
         }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        catch (OperationCanceledException)
         {
             return false;
         }
-        // An idle process exits when its input is closed. Killing its tree would pause it first, and take longer than the test
-        // runner waits.
-        ProcessesOfThisRun.Remove(Process);
         s_idle.Push(this);
         return true;
     }

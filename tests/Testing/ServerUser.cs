@@ -8,17 +8,13 @@ internal static class ServerUser
     public static ProcessStartInfo StartInfo(string path, IEnumerable<string> arguments)
     {
         bool isRoot = Environment.UserName == "root";
-        var startInfo = new ProcessStartInfo(isRoot ? "setpriv" : path)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-            WorkingDirectory = "/",
-        };
+        var startInfo = new ProcessStartInfo(isRoot ? "setpriv" : path) { WorkingDirectory = "/" };
         if (isRoot)
         {
-            foreach (string argument in (string[])["--reuid=postgres", "--regid=postgres", "--clear-groups", path])
+            // A change of the user would clear the signal that ends the program with the tests.
+            foreach (string argument in (string[])["--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep"])
                 startInfo.ArgumentList.Add(argument);
+            startInfo.ArgumentList.Add(path);
         }
         foreach (string argument in arguments)
             startInfo.ArgumentList.Add(argument);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Coordination.Testing;
 
 /// <summary>A test of behaviour or options that Apache ZooKeeper does not have.</summary>
@@ -5,7 +7,8 @@ namespace Coordination.Testing;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SiloFactAttribute : FactAttribute
 {
-    public SiloFactAttribute()
+    public SiloFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (SiloExecutable.StandIn is not null)
             Skip = "is about the silo's own ways, and COORDINATION_TEST_COMMAND names another server";

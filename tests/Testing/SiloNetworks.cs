@@ -152,13 +152,8 @@ public sealed class SiloNetworks : IAsyncDisposable
     }
 
     // Returns the error message; null on success.
-    private static string? TryRun(params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo("ip", arguments) { RedirectStandardError = true })!;
-        string error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : error;
-    }
+    private static string? TryRun(params string[] arguments) =>
+        ChildProcess.Run(new ProcessStartInfo("ip", arguments)) is (not 0, var error) ? error : null;
 
     private void Shape(int silo, string device, string verb, params string[] queue) =>
         Run(["netns", "exec", NamespaceOf(silo), "tc", "qdisc", verb, "dev", device, "root", .. queue]);

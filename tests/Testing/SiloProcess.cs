@@ -44,10 +44,10 @@ public sealed class SiloProcess : IAsyncDisposable
     public SiloVersion Version { get; set; }
 
     /// <summary>The output since the last start, both streams in the order of arrival.</summary>
-    public string Output => Server.Output.All;
+    public string Output => Server.Child.Output;
 
     /// <summary>The standard error since the last start.</summary>
-    public string StandardError => Server.Output.StandardError;
+    public string StandardError => Server.Child.StandardError;
 
     public bool HasExited => Current.HasExited;
 
@@ -258,21 +258,7 @@ public sealed class SiloProcess : IAsyncDisposable
     }
 
     /// <returns>The exit code.</returns>
-    public async Task<int> WaitForExitAsync(TimeSpan within)
-    {
-        using var timeout = new CancellationTokenSource(within);
-        try
-        {
-            await Current.WaitForExitAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new TimeoutException($"the server still runs after {within.TotalSeconds:0.0} s:\n{Output}");
-        }
-
-        ProcessesOfThisRun.Remove(Current);
-        return ExitCode;
-    }
+    public Task<int> WaitForExitAsync(TimeSpan within) => Server.Child.WaitForExitAsync(within);
 
     public async ValueTask DisposeAsync()
     {

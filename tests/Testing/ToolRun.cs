@@ -72,9 +72,7 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
         ProcessStartInfo startInfo, string servers, byte[] input, TimeSpan maxRun, string[] arguments)
     {
         Prepare(startInfo, servers, arguments);
-        startInfo.RedirectStandardInput = startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        using var process = Process.Start(startInfo)!;
-        ProcessesOfThisRun.Add(process);
+        using var process = ChildProcess.Start(startInfo);
         using var output = new MemoryStream();
         try
         {
@@ -95,7 +93,6 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
         {
             if (!process.HasExited)
                 process.Kill(entireProcessTree: true);
-            ProcessesOfThisRun.Remove(process);
         }
     }
 

@@ -118,7 +118,7 @@ public sealed class BackupFailureTests(BackupFailureTests.Backup backup) : IClas
 
         public string DataFolder => _silo.DataFolder;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             _silo = await BackupSilo.StartAsync();
             string znodes = string.Concat(Enumerable.Range(0, Znodes).Select(static i => $",\"/many/{i}\":\"{new string('x', 100)}\""));
@@ -128,7 +128,7 @@ public sealed class BackupFailureTests(BackupFailureTests.Backup backup) : IClas
             await _silo.StopAsync();
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await _silo.DisposeAsync();
             _files.Dispose();

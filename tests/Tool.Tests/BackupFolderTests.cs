@@ -13,9 +13,9 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
 
     private string[] ValueFiles => Directory.GetFiles(_silo.DataDirectory, "log.db-values-*");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _files.Dispose();

@@ -141,8 +141,8 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
     {
         public TestSilo Silo { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Silo = await BackupSilo.StartAsync();
+        public async ValueTask InitializeAsync() => Silo = await BackupSilo.StartAsync();
 
-        public async Task DisposeAsync() => await Silo.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Silo.DisposeAsync();
     }
 }

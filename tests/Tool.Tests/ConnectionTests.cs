@@ -1,7 +1,7 @@
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class ConnectionTests(Servers servers) : IClassFixture<Servers>
+public sealed class ConnectionTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo)]

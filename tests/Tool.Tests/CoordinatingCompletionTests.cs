@@ -4,7 +4,7 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class CoordinatingCompletionTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingCompletionTests(Servers servers)
 {
     // What each line becomes. All are completed by one shell.
     private static readonly (string Line, string Candidates)[] s_completions =

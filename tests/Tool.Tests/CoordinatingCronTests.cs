@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary><c>cron</c>, <c>ticks</c>, <c>jobs</c>, <c>job</c>, <c>dead-letters</c> and <c>partitions</c>.</summary>
 [Trait("Length", "long")]
-public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingCronTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo)]

@@ -5,7 +5,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Programs that run while <c>lock</c> or <c>elect</c> holds or waits.</summary>
 [Trait("Length", "long")]
-public sealed class CoordinatingHoldTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingHoldTests(Servers servers)
 {
     [Fact]
     public async Task Program_receives_the_signals_of_the_tool()

@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Programs on kazoo and Curator that hold locks, and wait for others, on both servers while the tests look at
 /// them.</summary>
-public sealed class CoordinatingHolders : IAsyncLifetime
+public sealed class CoordinatingHolders(Servers shared) : SkippableFixture
 {
     private const string Ready = "ready";
 
@@ -127,11 +127,10 @@ public sealed class CoordinatingHolders : IAsyncLifetime
     private Task[] _programs = [];
 
     /// <summary>The servers on which they contend.</summary>
-    public Servers Servers { get; } = new();
+    public Servers Servers => Started(shared);
 
-    public async Task InitializeAsync()
+    protected override async Task StartAsync()
     {
-        await Servers.InitializeAsync();
         string[] servers = [Servers[ServerKind.Silo], Servers[ServerKind.ZooKeeper]];
         string python = _folder.Combine("holders.py");
         await File.WriteAllTextAsync(python, Kazoo);
@@ -147,12 +146,11 @@ public sealed class CoordinatingHolders : IAsyncLifetime
                 ])));
     }
 
-    public async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _ending.TrySetResult();
         // A test has already failed if a program has.
         await Task.WhenAll(_programs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Servers.DisposeAsync();
         _folder.Dispose();
     }
 

@@ -1,7 +1,7 @@
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class CoordinatingInteroperationTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingInteroperationTests(Servers servers)
 {
     private const string TryKazooLock = """
         import os

@@ -2,7 +2,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>How <c>lock</c> and <c>elect</c> start a program, and how long they hold.</summary>
 [Trait("Length", "long")]
-public sealed class CoordinatingJobTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingJobTests(Servers servers)
 {
     // A worker that needs the test's permission to end, also after SIGTERM.
     private const string Setup = """

@@ -2,7 +2,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>What happens to the program of <c>lock</c>, <c>elect</c> and <c>cron</c> when the tool is killed.</summary>
 [Trait("Length", "long")]
-public sealed class CoordinatingKillTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingKillTests(Servers servers)
 {
     // The output of the script ends only when no process has it open, so the programs write elsewhere.
     private const string Functions = """

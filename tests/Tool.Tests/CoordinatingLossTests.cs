@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>What <c>lock</c> and <c>elect</c> do when the lock is lost.</summary>
 [Trait("Length", "long")]
-public sealed class CoordinatingLossTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingLossTests(Servers servers)
 {
     private static readonly string[] s_commands = ["lock", "elect"];
 

@@ -9,10 +9,10 @@ public sealed class CoordinatingServers : IAsyncLifetime
 
     public string Silo => _silo!.ConnectionString;
 
-    public async Task InitializeAsync() => _silo = await TestSilo.StartAsync(
+    public async ValueTask InitializeAsync() => _silo = await TestSilo.StartAsync(
         new TestSiloOptions { Arguments = ["--four-letter-words", "*", "--http-port", $"{AdminPort}"] });
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_silo is not null)
             await _silo.DisposeAsync();

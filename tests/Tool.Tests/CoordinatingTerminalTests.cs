@@ -1,7 +1,7 @@
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class CoordinatingTerminalTests(Servers servers) : IClassFixture<Servers>
+public sealed class CoordinatingTerminalTests(Servers servers)
 {
     private const string Setup = """
         export XDG_DATA_HOME=$PWD/data

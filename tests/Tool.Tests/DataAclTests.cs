@@ -5,7 +5,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Writes below parents whose ACL forbids it.</summary>
 [Trait("Length", "long")]
-public sealed class DataAclTests(Servers servers) : IClassFixture<Servers>, IDisposable
+public sealed class DataAclTests(Servers servers) : IDisposable
 {
     private readonly TemporaryDirectory _files = new();
 

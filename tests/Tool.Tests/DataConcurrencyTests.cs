@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Copies while other clients write.</summary>
 [Trait("Length", "long")]
-public sealed class DataConcurrencyTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataConcurrencyTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo, "cp")]

@@ -8,7 +8,7 @@ namespace Coordination.Tool.Tests;
 /// <summary>Where <c>export</c> writes to.</summary>
 [Trait("Length", "long")]
 [UnsupportedOSPlatform("windows")]
-public sealed class DataExportTests(Servers servers) : IClassFixture<Servers>, IDisposable
+public sealed class DataExportTests(Servers servers) : IDisposable
 {
     private readonly TemporaryDirectory _files = new();
 

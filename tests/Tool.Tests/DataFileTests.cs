@@ -5,7 +5,7 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class DataFileTests(Servers servers) : IClassFixture<Servers>, IDisposable
+public sealed class DataFileTests(Servers servers) : IDisposable
 {
     private static readonly string[] s_pieces =
     [

@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Ctrl-C during commands that take several transactions, or that change an ensemble.</summary>
 [Trait("Length", "long")]
-public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataInterruptionTests(Servers servers)
 {
     private const OperationCode Ensemble = (OperationCode)7008;
 

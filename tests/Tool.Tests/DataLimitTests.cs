@@ -5,7 +5,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Data and ACLs that only some servers accept.</summary>
 [Trait("Length", "long")]
-public sealed class DataLimitTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataLimitTests(Servers servers)
 {
     [Fact]
     public async Task Commands_write_large_znodes_with_the_limit_of_the_server()

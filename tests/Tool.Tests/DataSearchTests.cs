@@ -4,7 +4,7 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class DataSearchTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataSearchTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo)]

@@ -5,7 +5,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>The numbers of sequential znodes in copies.</summary>
 [Trait("Length", "long")]
-public sealed class DataSequenceTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataSequenceTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo, "cp")]

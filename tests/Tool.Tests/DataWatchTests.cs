@@ -6,7 +6,7 @@ using Coordination.Testing.RawProtocol;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class DataWatchTests(Servers servers) : IClassFixture<Servers>
+public sealed class DataWatchTests(Servers servers)
 {
     private volatile bool _hasRejected;
 

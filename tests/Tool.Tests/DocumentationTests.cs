@@ -5,7 +5,7 @@ namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
 public sealed partial class DocumentationTests(Servers servers, CoordinatingServers own)
-    : IClassFixture<Servers>, IClassFixture<CoordinatingServers>
+    : IClassFixture<CoordinatingServers>
 {
     private const string UnknownTypes = "coordination: warning: the server does not report the types of znodes, so any containers "
         + "and znodes with a time to live become persistent\n";

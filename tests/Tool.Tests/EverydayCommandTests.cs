@@ -245,5 +245,5 @@ public abstract class EverydayCommandTests(string server)
 
     [Trait("Length", "long")]
     public sealed class OnZooKeeper(Servers servers)
-        : EverydayCommandTests(servers[ServerKind.ZooKeeper]), IClassFixture<Servers>;
+        : EverydayCommandTests(servers[ServerKind.ZooKeeper]);
 }

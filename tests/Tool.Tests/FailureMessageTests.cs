@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Errors name their cause and their object.</summary>
 [Trait("Length", "long")]
-public sealed class FailureMessageTests(Servers servers) : IClassFixture<Servers>
+public sealed class FailureMessageTests(Servers servers)
 {
     [Fact]
     public async Task Missing_and_wrong_logins_are_named()

@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>A new znode gets the ACL of its parent.</summary>
 [Trait("Length", "long")]
-public sealed class InheritedAclTests(Servers servers) : IClassFixture<Servers>, IDisposable
+public sealed class InheritedAclTests(Servers servers) : IDisposable
 {
     private const string Protection = "sasl:ann:cdrwa\n";
 

@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>Paths and data that have a meaning for other programs.</summary>
 [Trait("Length", "long")]
-public sealed class LiteralArgumentTests(Servers servers) : IClassFixture<Servers>
+public sealed class LiteralArgumentTests(Servers servers)
 {
     private string Silo => servers[ServerKind.Silo];
 

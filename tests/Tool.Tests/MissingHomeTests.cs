@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>The programs as a user who has neither a name nor a home folder, like a <c>DynamicUser</c> of systemd.</summary>
 [Trait("Length", "long")]
-public sealed class MissingHomeTests(Servers servers) : IClassFixture<Servers>
+public sealed class MissingHomeTests(Servers servers)
 {
     private const string WithoutHome = "env -u HOME unshare --map-user=62874";
 

@@ -6,7 +6,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary>The ACLs of the znodes that <c>create --parents</c> adds.</summary>
 [Trait("Length", "long")]
-public sealed class MissingParentTests(Servers servers) : IClassFixture<Servers>
+public sealed class MissingParentTests(Servers servers)
 {
     private readonly string _root = $"/parents-{Guid.NewGuid()}";
 

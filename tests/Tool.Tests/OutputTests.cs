@@ -3,7 +3,7 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class OutputTests(Servers servers) : IClassFixture<Servers>
+public sealed class OutputTests(Servers servers)
 {
     [Fact]
     public async Task Watch_ends_when_the_reader_closes_the_pipe()

@@ -7,7 +7,7 @@ namespace Coordination.Tool.Tests;
 /// <summary>Runs the commands of the manual that are printed without their output, and checks their effect.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "examples")]
-public sealed class PageCommandTests(Servers servers) : IClassFixture<Servers>
+public sealed class PageCommandTests(Servers servers)
 {
     private const string Backup = "docs/operate/backup.md";
     private const string CommandLine = "docs/reference/cli.md";

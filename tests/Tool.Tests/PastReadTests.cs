@@ -7,7 +7,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary><c>history</c>, <c>get --at</c>, <c>watch --from</c>, and durations.</summary>
 [Trait("Length", "long")]
-public sealed class PastReadTests(Servers servers) : IClassFixture<Servers>
+public sealed class PastReadTests(Servers servers)
 {
     private const OperationCode History = (OperationCode)7012;
 

@@ -8,7 +8,7 @@ using static Coordination.Tool.Tests.PastTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDisposable
+public sealed class PastUndoTests(Servers servers) : IDisposable
 {
     private readonly TemporaryDirectory _files = new();
 

@@ -18,7 +18,7 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
 
     private string Backup => _files.Combine("backup");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await BackupSilo.StartAsync();
         _client = await CoordinationClient.ConnectAsync(_silo.ConnectionString);
@@ -36,7 +36,7 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
         await BackupSilo.RunAsync(_silo.ConnectionString, "backup", Backup);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _silo.DisposeAsync();

@@ -2,7 +2,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary><c>status --all</c> with TLS, on the secure port or on a unified one.</summary>
 [Trait("Length", "long")]
-public sealed class SecureStatusTests(Servers servers) : IClassFixture<Servers>
+public sealed class SecureStatusTests(Servers servers)
 {
     [Theory]
     [InlineData(false)]

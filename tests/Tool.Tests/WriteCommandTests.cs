@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 
 /// <summary><c>edit</c>.</summary>
 [Trait("Length", "long")]
-public sealed class WriteCommandTests(Servers servers) : IClassFixture<Servers>
+public sealed class WriteCommandTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo)]

@@ -3,7 +3,7 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class ZnodeCommandTests(Servers servers) : IClassFixture<Servers>
+public sealed class ZnodeCommandTests(Servers servers)
 {
     [Theory]
     [InlineData(ServerKind.Silo)]

@@ -73,7 +73,7 @@ public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassF
 
         public IServiceProvider Services => _silo.Orleans;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             string[] arguments =
             [
@@ -86,7 +86,7 @@ public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassF
             _silo = await Hosting.RunningSilo.StartAsync(new SiloSetup(SiloOptionsReader.Read(values)), SiloMode.Select, default);
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await _silo.DisposeAsync();
             _folder.Dispose();

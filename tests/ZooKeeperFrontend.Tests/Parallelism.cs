@@ -1,2 +1,2 @@
 // Most tests wait, for sessions to expire or processes to start, so more of them run in parallel than there are processors.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]

@@ -6,23 +6,24 @@ namespace Coordination.ZooKeeperFrontend.Tests;
 
 /// <summary>A silo that is shared by the tests of a class.</summary>
 /// <remarks>At the end it must still be running, and must not have logged an unexpected error.</remarks>
-public abstract class RunningSilo(SiloOptions options) : IAsyncLifetime
+public abstract class RunningSilo(SiloOptions options) : SkippableFixture
 {
     private SiloProcess? _process;
 
     /// <summary>The timeout for everything that should happen immediately, on a busy machine.</summary>
     public static TimeSpan Soon { get; } = TimeSpan.FromSeconds(60);
 
-    public SiloProcess Process => _process ?? throw new InvalidOperationException("the silo is not started");
+    public SiloProcess Process => Started(_process);
 
     public IPEndPoint EndPoint => Process.ClientEndPoint;
 
     /// <summary>Matches the errors that the tests cause on purpose; null for none.</summary>
     protected virtual string? InjectedError => null;
 
-    public virtual async Task InitializeAsync() => _process = await SiloProcess.StartAsync(options);
+    /// <summary>The variables that preload a library. Only the start reads them, because it may skip the tests.</summary>
+    protected virtual IReadOnlyDictionary<string, string>? Preload => null;
 
-    public async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_process is null)
             return;
@@ -59,4 +60,7 @@ public abstract class RunningSilo(SiloOptions options) : IAsyncLifetime
         await wire.ReadFrameAsync();
         return wire;
     }
+
+    protected override async Task StartAsync() => _process = await SiloProcess.StartAsync(
+        Preload is { } preload ? options with { Environment = options.Environment.Concat(preload).ToDictionary() } : options);
 }

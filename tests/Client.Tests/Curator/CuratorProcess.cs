@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Coordination.Client.Tests.Curator;
 
 /// <summary>A process with Curator that executes commands.</summary>
@@ -8,18 +6,15 @@ internal sealed class CuratorProcess : IAsyncDisposable
     private static readonly Lazy<Task<string>> s_classes =
         new(static () => JavaProgram.CompileAsync(Path.Combine(RepositoryRoot.Path, "tests", "Client.Tests", "Curator")));
 
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly SemaphoreSlim _turn = new(1);
 
-    private CuratorProcess(Process process) => _process = process;
+    private CuratorProcess(ChildProcess process) => _process = process;
 
     public static async Task<CuratorProcess> StartAsync(SiloProcess server)
     {
         var startInfo = JavaProgram.StartInfo("CuratorCommands", [server.HostAndPort], await s_classes.Value);
-        startInfo.RedirectStandardInput = startInfo.RedirectStandardOutput = true;
-        var process = Process.Start(startInfo)!;
-        ProcessesOfThisRun.Add(process);
-        return new CuratorProcess(process);
+        return new CuratorProcess(new ChildProcess(startInfo));
     }
 
     /// <summary>Executes a command, and returns its result.</summary>
@@ -28,10 +23,9 @@ internal sealed class CuratorProcess : IAsyncDisposable
         await _turn.WaitAsync();
         try
         {
-            await _process.StandardInput.WriteLineAsync(command);
-            await _process.StandardInput.FlushAsync();
-            string? answer = await _process.StandardOutput.ReadLineAsync().WaitAsync(Servers.Soon * 3);
-            return answer ?? throw new InvalidOperationException($"Curator has exited at '{command}'");
+            _process.WriteLine(command);
+            string? answer = await _process.ReadLineAsync(Servers.Soon * 3);
+            return answer ?? throw new InvalidOperationException($"Curator has exited at '{command}':\n{_process.StandardError}");
         }
         finally
         {
@@ -39,11 +33,5 @@ internal sealed class CuratorProcess : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync()
-    {
-        _process.Kill();
-        ProcessesOfThisRun.Remove(_process);
-        _process.Dispose();
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

@@ -66,9 +66,9 @@ public abstract class EmbeddingTest : IAsyncLifetime
 
     protected TemporaryDirectory Folder { get; } = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_applications.Select(static application => application.DisposeAsync().AsTask()));
         Folder.Dispose();

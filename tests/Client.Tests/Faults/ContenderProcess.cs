@@ -7,31 +7,17 @@ namespace Coordination.Client.Tests.Faults;
 /// <summary>A process of tests/Client.Contender that writes to the test's fenced stores.</summary>
 internal sealed class ContenderProcess : IAsyncDisposable
 {
-    private readonly Process _process;
-    private readonly ProcessOutput _output = new();
+    private readonly ChildProcess _process;
     private readonly int _number;
     private readonly ContenderRecord _record;
-    private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly Channel<string[]> _said = Channel.CreateUnbounded<string[]>();
     private readonly Task _answering;
 
-    private ContenderProcess(Process process, int number, IReadOnlyDictionary<string, FencedStore> stores)
+    private ContenderProcess(ChildProcess process, int number, IReadOnlyDictionary<string, FencedStore> stores)
     {
         _process = process;
         _number = number;
         _record = new ContenderRecord(number, stores);
-        process.OutputDataReceived += (_, line) =>
-        {
-            if (line.Data is null)
-                _lines.Writer.TryComplete();
-            else
-                _lines.Writer.TryWrite(line.Data);
-        };
-        _output.Capture(process);
-        process.Start();
-        ProcessesOfThisRun.Add(process);
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
         _answering = Task.Run(AnswerAsync);
     }
 
@@ -54,60 +40,36 @@ internal sealed class ContenderProcess : IAsyncDisposable
         string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host ? host : "dotnet";
         string assembly = Path.Combine(AppContext.BaseDirectory, "Coordination.Client.Contender.dll");
         string timeout = ((int)sessionTimeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
-        var process = new Process
-        {
-            StartInfo = new ProcessStartInfo(dotnet, [assembly, servers, timeout, string.Join(',', stores.Keys)])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                UseShellExecute = false,
-            },
-        };
+        var process = new ChildProcess(new ProcessStartInfo(dotnet, [assembly, servers, timeout, string.Join(',', stores.Keys)]));
         return new ContenderProcess(process, number, stores);
     }
 
     /// <summary>Suspends the process.</summary>
-    public void Freeze() => ProcessPause.Begin(_process);
+    public void Freeze() => ProcessPause.Begin(_process.Process);
 
     /// <summary>Resumes the process.</summary>
-    public void Thaw() => ProcessPause.End(_process);
+    public void Thaw() => ProcessPause.End(_process.Process);
 
     /// <summary>Called before the test ends a session on the server, which the contender's clock cannot detect.</summary>
     public void MarkSessionEnded(long session) => _record.MarkSessionEnded(session);
 
-    public void RequestStop() => Tell("stop");
+    public void RequestStop() => _process.WriteLine("stop");
 
     /// <summary>Stops the contender.</summary>
     public async Task StopAsync(TimeSpan within)
     {
         RequestStop();
-        using var timeout = new CancellationTokenSource(within);
-        try
-        {
-            await _process.WaitForExitAsync(timeout.Token);
-            await _answering.WaitAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new TimeoutException($"the contender {_number} still runs after {within}: {_output.StandardError}");
-        }
-        if (_process.ExitCode != 0)
-            throw new InvalidOperationException($"the contender {_number} exited with {_process.ExitCode}: {_output.StandardError}");
+        int exitCode = await _process.WaitForExitAsync(within);
+        await _answering.WaitAsync(within);
+        if (exitCode != 0)
+            throw new InvalidOperationException($"the contender {_number} exited with {exitCode}: {_process.StandardError}");
     }
 
-    public ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-            _process.Kill();
-        ProcessesOfThisRun.Remove(_process);
-        _process.Dispose();
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private async Task AnswerAsync()
     {
-        await foreach (string line in _lines.Reader.ReadAllAsync())
+        await foreach (string line in _process.Lines.ReadAllAsync())
             Take(line.Split(' '));
     }
 
@@ -116,28 +78,11 @@ internal sealed class ContenderProcess : IAsyncDisposable
         if (words[0] == "write")
         {
             bool isAccepted = _record.Write(words[1], long.Parse(words[2], CultureInfo.InvariantCulture));
-            Tell($"{(isAccepted ? "accepted" : "refused")} {words[3]}");
+            _process.WriteLine($"{(isAccepted ? "accepted" : "refused")} {words[3]}");
             return;
         }
         _record.Process(words);
         if (words[0] is "holds" or "lost" or "warned")
             _said.Writer.TryWrite(words);
-    }
-
-    // The stop and the answers come from different threads.
-    private void Tell(string line)
-    {
-        try
-        {
-            lock (_process.StandardInput)
-            {
-                _process.StandardInput.WriteLine(line);
-                _process.StandardInput.Flush();
-            }
-        }
-        catch (IOException)
-        {
-            // The process has exited. Its exit code is checked.
-        }
     }
 }

@@ -20,7 +20,7 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
 
     private ConfigurationManager Settings => _builder.Configuration;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _builder.Logging.AddProvider(_log);
         _billing = new CoordinationClient(server.Billing(_root));
@@ -28,7 +28,7 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         await _billing.CreateAsync("/conf/timeout", "30");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Settings.Dispose();
         await _billing.DisposeAsync();

@@ -16,9 +16,9 @@ public sealed class QuartzTests(Servers servers) : ClientTest(servers), IAsyncLi
     private readonly ConcurrentQueue<(IJobExecutionContext Context, JobTick Tick)> _runs = new();
     private readonly List<(IScheduler Scheduler, CoordinationClient Client)> _instances = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_instances.Select(static instance => instance.Scheduler.Shutdown(waitForJobsToComplete: true)))
             .WaitAsync(Soon);

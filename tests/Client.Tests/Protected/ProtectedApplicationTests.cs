@@ -4,6 +4,7 @@ using Coordination.Client.Tests.Jobs.Firing;
 using Coordination.Client.Tests.Providers;
 using Coordination.Protocol;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Coordination.Client.Tests.Protected;
 
@@ -79,9 +80,13 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
         where s_folders.Intersect(type.Namespace!.Split('.')).Any() || s_providers.Contains(type)
         from method in type.GetMethods()
         where method.IsDefined(typeof(FactAttribute)) && !s_leftOut.Contains(method.Name) && !HasLength(method, "release")
-        from row in method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).DefaultIfEmpty([]).Index()
+        from row in RowsOf(method).DefaultIfEmpty([]).Index()
         where row.Item.OfType<ServerKind>().All(static kind => kind == ServerKind.Silo)
         select new Case($"{type.Name}.{method.Name} {row.Index}", method, row.Item);
+
+    // All sources of rows complete at once.
+    private static IEnumerable<object?[]> RowsOf(MethodInfo method) => method.GetCustomAttributes<DataAttribute>()
+        .SelectMany(data => data.GetData(method, new DisposalTracker()).AsTask().Result).Select(static row => row.GetData());
 
     private static bool HasLength(MethodInfo method, string length) =>
         method.CustomAttributes.Concat(method.ReflectedType!.CustomAttributes).Any(trait =>
@@ -148,10 +153,10 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
         TestApplication.Current.Value = application;
         object instance = Create(test.Method.ReflectedType!);
         var lifetime = instance as IAsyncLifetime;
-        await (lifetime?.InitializeAsync() ?? Task.CompletedTask);
+        await (lifetime?.InitializeAsync() ?? ValueTask.CompletedTask);
         try
         {
-            object[] arguments = Reflector.ConvertArguments(
+            object?[] arguments = TypeHelper.ConvertArguments(
                 test.Method.ResolveMethodArguments(test.Arguments),
                 [.. test.Method.GetParameters().Select(static parameter => parameter.ParameterType)]);
             if (test.Method.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, arguments, null) is Task running)
@@ -159,7 +164,7 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
         }
         finally
         {
-            await (lifetime?.DisposeAsync() ?? Task.CompletedTask);
+            await (lifetime?.DisposeAsync() ?? ValueTask.CompletedTask);
             (instance as IDisposable)?.Dispose();
         }
     }
@@ -173,5 +178,5 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
         return constructor.Invoke(constructor.GetParameters().Length == 1 ? [_servers] : [_servers, output]);
     }
 
-    private sealed record Case(string Name, MethodInfo Method, object[] Arguments);
+    private sealed record Case(string Name, MethodInfo Method, object?[] Arguments);
 }

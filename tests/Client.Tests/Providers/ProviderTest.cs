@@ -2,6 +2,7 @@ using System.Reflection;
 using Coordination.Client.Tests.Networks;
 using Orleans.Configuration;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Coordination.Client.Tests.Providers;
 
@@ -9,8 +10,11 @@ namespace Coordination.Client.Tests.Providers;
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 public sealed class BothServersAttribute(params object[] arguments) : DataAttribute
 {
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
-        [[ServerKind.Silo, .. arguments], [ServerKind.ZooKeeper, .. arguments]];
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new([new TheoryDataRow([ServerKind.Silo, .. arguments]), new TheoryDataRow([ServerKind.ZooKeeper, .. arguments])]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }
 
 /// <summary>Shared parts of the tests of the Orleans providers. Each test has its own root, which does not exist yet.</summary>
@@ -20,9 +24,9 @@ public abstract class ProviderTest(Servers servers) : ClientTest(servers), IAsyn
 
     protected string Root { get; } = NewPath();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         while (_owned.TryPop(out var owned))
             await owned.DisposeAsync();

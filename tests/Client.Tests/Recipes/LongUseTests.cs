@@ -26,7 +26,7 @@ public sealed class LongUseTests : IAsyncLifetime
 
     private Replica Replica => _silo.Services.GetRequiredService<Replica>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(FreePort.Take(), "--first-zxid", $"{FirstZxid}");
         // A start would begin the next epoch.
@@ -35,7 +35,7 @@ public sealed class LongUseTests : IAsyncLifetime
             new CoordinationClientOptions { ConnectionString = $"{_silo.ClientEndPoint}", SessionTimeout = Wait.Timeout });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _silo.DisposeAsync();

@@ -25,7 +25,7 @@ public sealed class TreeMonitorTests : IAsyncLifetime
 
     private string Metrics => Metric.Render([.. _jobs.ReadMetrics(), .. _queues.ReadMetrics()]);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(FreePort.Take());
         _client = await CoordinationClient.ConnectAsync(
@@ -36,7 +36,7 @@ public sealed class TreeMonitorTests : IAsyncLifetime
         _queues = new QueueMonitor(_replica, tasks, TimeProvider.System, new Logger<QueueMonitor>(_log));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _silo.DisposeAsync();

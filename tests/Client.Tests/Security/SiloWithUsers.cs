@@ -22,7 +22,7 @@ public sealed class SiloWithUsers : IAsyncLifetime
     public CoordinationClientOptions Superuser(string root) =>
         Stranger(root) with { Credentials = [Credential.Digest("super", "secret")] };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         string users = Folder.Combine("users");
         await File.WriteAllTextAsync(users, "billing:secret\n");
@@ -30,7 +30,7 @@ public sealed class SiloWithUsers : IAsyncLifetime
         Silo = await TestSilo.StartAsync(new() { Arguments = ["--sasl-users-file", users, "--super-digest", digest] });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Silo.DisposeAsync();
         Folder.Dispose();

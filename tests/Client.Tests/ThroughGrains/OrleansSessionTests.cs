@@ -14,7 +14,7 @@ public sealed class OrleansSessionTests(Servers servers) : ClientTest(servers), 
     private readonly string _root = NewPath();
     private OrleansSession _session = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _session = await OrleansSession.OpenAsync(_servers.Silo.Grains, options => options with
         {
@@ -26,7 +26,7 @@ public sealed class OrleansSessionTests(Servers servers) : ClientTest(servers), 
             await _session.Znode(path).CreateAsync(new ZnodeCreation(null));
     }
 
-    public async Task DisposeAsync() => await _session.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _session.DisposeAsync();
 
     [Fact]
     public async Task Calls_keep_their_order_without_being_awaited()

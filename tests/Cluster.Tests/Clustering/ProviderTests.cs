@@ -20,7 +20,7 @@ public sealed class ProviderTests : IAsyncLifetime
 
     private string ConnectionString => $"{_cluster.Database.ConnectionString};Search Path={_cluster.Name}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -42,7 +42,7 @@ public sealed class ProviderTests : IAsyncLifetime
         await _host.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.StopAsync();
         _host.Dispose();

@@ -18,9 +18,9 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
 
     private readonly Stack<IAsyncDisposable> _owned = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var owned in _owned)
             await owned.DisposeAsync();

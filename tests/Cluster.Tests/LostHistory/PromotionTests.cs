@@ -25,13 +25,13 @@ public sealed class PromotionTests : IAsyncLifetime
     private string BothServers =>
         $"Host=127.0.0.1:{_primary.Port},127.0.0.1:{_standby.Port};Username=coordination;Database=postgres";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _primary = await PostgresServer.StartAsync();
         _standby = await PostgresServer.StartStandbyAsync(_primary);
     }
 
-    public async Task DisposeAsync() => await _standby.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _standby.DisposeAsync();
 
     [Fact]
     public async Task Schedulers_follow_the_database_after_a_failover_that_loses_writes()

@@ -15,13 +15,13 @@ public sealed class RandomLossTests(ITestOutputHelper output) : IAsyncLifetime
     private Random _random = null!;
     private long _highestToken;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _primary = await StartEmptyServerAsync();
         _address = new TcpProxy(_primary.EndPoint);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _address.DisposeAsync();
         foreach (var server in _servers)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.Reflection.Metadata;
@@ -53,8 +52,9 @@ internal static class ReleasedBuild
         using var held = await FileLock.TakeAsync($"{final}.lock", 2 * s_maxBuild);
         if (Directory.Exists(final))
             return final;
-        if (FindOutWhyNot(commit) is { } reason)
-            throw new SkipException(reason);
+        var (exitCode, error) = await ChildProcess.RunAsync(
+            new ProcessStartInfo("git", ["-C", RepositoryRoot.Path, "cat-file", "-e", $"{commit}^{{commit}}"]), "git");
+        SkipException.ThrowIf(exitCode != 0, $"the history has no commit {commit[..7]} to build: {error.Trim()}");
 
         // Only a complete build gets the final name, whatever interrupts it.
         string source = $"{final}.building";
@@ -133,24 +133,5 @@ internal static class ReleasedBuild
         foreach (string file in files)
             hash.AppendData(await File.ReadAllBytesAsync(file));
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..8];
-    }
-
-    private static string? FindOutWhyNot(string commit)
-    {
-        try
-        {
-            using var git = Process.Start(new ProcessStartInfo("git", ["cat-file", "-e", $"{commit}^{{commit}}"])
-            {
-                WorkingDirectory = RepositoryRoot.Path,
-                RedirectStandardError = true,
-            })!;
-            string error = git.StandardError.ReadToEnd();
-            git.WaitForExit();
-            return git.ExitCode == 0 ? null : $"the history has no commit {commit[..7]} to build: {error.Trim()}";
-        }
-        catch (Win32Exception e)
-        {
-            return $"git is missing, which the released version is built with: {e.Message}";
-        }
     }
 }

@@ -102,9 +102,9 @@ public sealed class Kdc : IAsyncLifetime
         Assert.False(_running.IsCompleted, $"{_running.Exception}");
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopAsync();
         _folder.Dispose();

@@ -13,14 +13,14 @@ public sealed class FollowTests : IAsyncLifetime
     private SiloProcess _leader = null!;
     private SiloProcess _silo = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await _ensemble.FindLeaderAsync();
         await _histories.PlayAsync(_leader, sequences: 4);
         _silo = Migrate.Follow(_ensemble);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _ensemble.DisposeAsync();
         await _silo.DisposeAsync();

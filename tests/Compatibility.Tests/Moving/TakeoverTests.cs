@@ -12,13 +12,13 @@ public sealed class TakeoverTests : IAsyncLifetime
     private readonly Holders _holders = new();
     private TcpProxy[] _addresses = [];
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _addresses = [.. _ensemble.Servers.Select(static server => new TcpProxy(server.ClientEndPoint))];
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _holders.DisposeAsync();
         foreach (var address in _addresses)

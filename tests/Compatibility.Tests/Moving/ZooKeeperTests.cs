@@ -12,10 +12,10 @@ public sealed class ZooKeeperTests : IAsyncLifetime
     private readonly RandomHistories _histories = new();
     private SiloProcess _zooKeeper = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _zooKeeper = await SiloProcess.StartAsync(RandomHistories.WithLongSessions(ZooKeeperEnsemble.Options));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _zooKeeper.DisposeAsync();
         await _histories.DisposeAsync();

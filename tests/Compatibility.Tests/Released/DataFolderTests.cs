@@ -9,12 +9,12 @@ public sealed class DataFolderTests() : ReleasedDataTests("folder.json.gz")
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path, ReadyWithin = MaxStart };
 
-    public override Task InitializeAsync() => ReleasedContents.ExtractAsync("folder.tgz", _folder);
+    public override ValueTask InitializeAsync() => ReleasedContents.ExtractAsync("folder.tgz", _folder);
 
-    public override Task DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         _folder.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [Trait("Length", "long")]

@@ -21,14 +21,14 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
         ],
     };
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         _database = await PostgresServer.StartAsync();
         await using var dump = ReleasedContents.OpenFile($"{name}.sql.gz");
         await _database.RunScriptAsync(dump);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_database is not null)
             await _database.DisposeAsync();

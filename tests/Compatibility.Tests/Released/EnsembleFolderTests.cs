@@ -14,7 +14,7 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     protected override SiloOptions Options => OptionsOf(1);
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         // The classes of two releases can run in different processes.
         _portLock = await FileLock.TakeAsync(
@@ -22,7 +22,7 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
         await ReleasedContents.ExtractAsync($"{release}/ensemble.tgz", _folders);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         foreach (var silo in _others)
             await silo.DisposeAsync();

@@ -23,9 +23,9 @@ public abstract class ReleasedDataTests : IAsyncLifetime
         new() { SessionId = Contents.SessionId, Password = Contents.Password, SessionTimeout = s_sessionTimeout };
 
     /// <summary>Restores the data.</summary>
-    public abstract Task InitializeAsync();
+    public abstract ValueTask InitializeAsync();
 
-    public abstract Task DisposeAsync();
+    public abstract ValueTask DisposeAsync();
 
     [Fact]
     public async Task Every_znode_is_unchanged()

@@ -8,12 +8,12 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path };
 
-    public override Task InitializeAsync() => ReleasedContents.ExtractAsync($"{release}/{name}.tgz", _folder);
+    public override ValueTask InitializeAsync() => ReleasedContents.ExtractAsync($"{release}/{name}.tgz", _folder);
 
-    public override Task DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         _folder.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     public sealed class SecondRelease() : StandaloneFolderTests("d91c693");

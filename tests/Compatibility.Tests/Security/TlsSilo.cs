@@ -16,9 +16,9 @@ public sealed class TlsSilo : IAsyncLifetime
 
     public SiloProcess Process => _process!;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
         _folder.Dispose();

@@ -57,7 +57,7 @@ public sealed class ChartTests
         await HelmAsync(0, "version");
         var generate = new ProcessStartInfo("sh", ["-c", "deploy/kubernetes/generate.sh 2>/dev/null"]);
         generate.WorkingDirectory = RepositoryRoot.Path;
-        Assert.Equal((0, Read("deploy/kubernetes/ensemble.yaml")), await RunningProgram.RunAsync(generate));
+        Assert.Equal((0, Read("deploy/kubernetes/ensemble.yaml")), await ChildProcess.RunAsync(generate));
     }
 
     [Fact]
@@ -332,7 +332,7 @@ public sealed class ChartTests
     private static async Task<string> HelmAsync(int exitCode, params string[] arguments)
     {
         var start = new ProcessStartInfo("helm", arguments) { WorkingDirectory = RepositoryRoot.Path };
-        var result = await RunningProgram.RunAsync(start);
+        var result = await ChildProcess.RunAsync(start, "helm");
         Assert.True(result.ExitCode == exitCode, result.Output);
         return result.Output;
     }

@@ -2,7 +2,7 @@ namespace Coordination.Deployment.Tests.Kubernetes;
 
 /// <summary>What the kubelets have reported about the pods of silos, in the order of the API server.</summary>
 /// <param name="watch">The running <see cref="Command"/>.</param>
-public sealed class PodHistory(RunningProgram watch)
+public sealed class PodHistory(ChildProcess watch)
 {
     public const string Command = """
         pod='{.type},{.object.metadata.name},{.object.metadata.uid},{.object.spec.containers[0].image}'

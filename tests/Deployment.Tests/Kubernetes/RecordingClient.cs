@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Deployment.Tests.Kubernetes;
 
 /// <summary>A ZooKeeper client that connects through a Service, holds a lock, and records its acknowledged writes.</summary>
-internal sealed class RecordingClient(TestNamespace place, RunningProgram writer) : IAsyncDisposable
+internal sealed class RecordingClient(TestNamespace place, ChildProcess writer) : IAsyncDisposable
 {
     private const string Prefix = "written ";
 

@@ -15,19 +15,18 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
     private static readonly string s_scripts = Path.Combine(RepositoryRoot.Path, "tests/Deployment.Tests/Kubernetes/Cluster");
 
     private readonly Dictionary<string, Task> _images = [];
-    private Process? _launcher;
+    private ChildProcess? _launcher;
 
     /// <summary>It is <c>$STATE</c> inside the cluster.</summary>
     public string Folder { get; private set; } = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // The script removes the cluster when its input ends, so also if this process is killed. In a session of its own and
         // without a parent, it survives whatever kills the processes of an interrupted test run.
         var start = new ProcessStartInfo("sh", ["-c", """exec setsid --fork "$0" up 2>&1""", $"{s_scripts}/cluster.sh"]);
-        start.RedirectStandardInput = start.RedirectStandardOutput = true;
-        _launcher = Process.Start(start)!;
-        string line = await _launcher.StandardOutput.ReadLineAsync().WaitAsync(4 * Wait.Timeout) ?? "";
+        _launcher = new ChildProcess(start);
+        string line = await _launcher.ReadLineAsync(4 * Wait.Timeout) ?? "";
         if (!line.StartsWith(Ready, StringComparison.Ordinal))
             Assert.Fail($"{line}\n{await StopAsync()}");
         Folder = line[Ready.Length..];
@@ -57,7 +56,7 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
     public ProcessStartInfo StartInfo(string script) =>
         new($"{s_scripts}/cluster.sh", ["run", Folder, "bash", "-eo", "pipefail", "-c", script]);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // The test run deletes this folder unless a test has failed.
         if (Folder != "" && Environment.GetEnvironmentVariable("COORDINATION_SERVER_OUTPUT") is { Length: > 0 } kept)
@@ -71,11 +70,12 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
     /// <returns>The script's remaining output, which names anything that it could not remove.</returns>
     private async Task<string> StopAsync()
     {
-        using var launcher = _launcher;
+        await using var launcher = _launcher;
         _launcher = null;
         if (launcher is null)
             return "";
-        launcher.StandardInput.Close();
-        return await launcher.StandardOutput.ReadToEndAsync().WaitAsync(2 * Wait.Timeout);
+        launcher.Process.StandardInput.Close();
+        await launcher.WaitForExitAsync(2 * Wait.Timeout);
+        return string.Join('\n', await launcher.Lines.ReadAllAsync().ToListAsync());
     }
 }

@@ -17,7 +17,7 @@ public sealed class TestNamespace : IAsyncDisposable
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(8);
 
     private readonly TestCluster _cluster;
-    private readonly RunningProgram _watch;
+    private readonly ChildProcess _watch;
 
     private TestNamespace(TestCluster cluster, string name)
     {
@@ -35,7 +35,7 @@ public sealed class TestNamespace : IAsyncDisposable
     public static async Task<TestNamespace> CreateAsync(TestCluster cluster, string level = "restricted")
     {
         string name = $"test-{Guid.NewGuid():N}"[..13];
-        var created = await RunningProgram.RunAsync(cluster.StartInfo($"""
+        var created = await ChildProcess.RunAsync(cluster.StartInfo($"""
             mkdir "$STATE/{name}" && cd "$STATE/{name}"
             ln -s ../checkout/deploy
             cp "$KUBECONFIG" kubeconfig
@@ -49,7 +49,7 @@ public sealed class TestNamespace : IAsyncDisposable
         return new TestNamespace(cluster, name);
     }
 
-    public RunningProgram Start(string commands) =>
+    public ChildProcess Start(string commands) =>
         new(_cluster.StartInfo($"cd \"$STATE/{Name}\"\nexport KUBECONFIG=$PWD/kubeconfig\n{commands}"));
 
     /// <summary>Runs lines of a shell until one fails, and checks the exit code.</summary>

@@ -13,7 +13,7 @@ internal sealed class BareMachine(ITestOutputHelper log) : IAsyncDisposable
 
     private readonly TemporaryDirectory _folder = new();
     // The first one is the machine itself.
-    private readonly List<RunningProgram> _programs = [];
+    private readonly List<ChildProcess> _programs = [];
     private readonly Stopwatch _uptime = Stopwatch.StartNew();
     private bool _hasSudo;
 
@@ -32,7 +32,7 @@ internal sealed class BareMachine(ITestOutputHelper log) : IAsyncDisposable
     }
 
     /// <summary>Starts lines of bash as the user, in a new process group.</summary>
-    public RunningProgram StartScript(string script) => Start("run", script);
+    public ChildProcess StartScript(string script) => Start("run", script);
 
     /// <summary>Installs sudo for the first command that uses it, and downloads the packages that a command installs.</summary>
     public async Task PrepareAsync(string command)
@@ -67,11 +67,11 @@ internal sealed class BareMachine(ITestOutputHelper log) : IAsyncDisposable
         return UserMachine.RunAsync(_folder.Path, $"bash '{Script}' {action} '{_folder.Path}' {arguments}", Timeout);
     }
 
-    private RunningProgram Start(string action, params string[] arguments)
+    private ChildProcess Start(string action, params string[] arguments)
     {
         // The pipe closes when this process ends in any way, which stops the machine.
         var start = new ProcessStartInfo("bash", [Script, action, _folder.Path, .. arguments]) { RedirectStandardInput = true };
-        var program = new RunningProgram(start);
+        var program = new ChildProcess(start);
         _programs.Add(program);
         return program;
     }

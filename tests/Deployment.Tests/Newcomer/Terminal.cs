@@ -8,7 +8,7 @@ internal sealed partial class Terminal(BareMachine machine)
 {
     // Each command has its own bash, which first repeats these lines.
     private string _settings = "";
-    private RunningProgram? _server;
+    private ChildProcess? _server;
 
     /// <summary>What the command of <see cref="Start"/> has printed.</summary>
     public string Output => _server!.Output;

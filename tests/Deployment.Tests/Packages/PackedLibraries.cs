@@ -31,7 +31,7 @@ public sealed class PackedLibraries : IAsyncLifetime
         return text.Replace(printed, actual, StringComparison.Ordinal);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var page = await DocumentationPage.ReadCodeAsync("docs/develop/client.md");
         string command = ToActualFolder(page["sh"].First());
@@ -41,10 +41,10 @@ public sealed class PackedLibraries : IAsyncLifetime
             Replace(command, "-c Release", $"-c {BuiltProgram.Configuration} --no-build -p:PackageProjectUrl={ProjectUrl}"));
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Machine.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 }
 

@@ -51,7 +51,7 @@ public sealed class ReleaseTests : IDisposable
 
         int port = FreePort.Take();
         string tool = _folder.Combine("tool/coordination");
-        await using var silo = new RunningProgram(new ProcessStartInfo(
+        await using var silo = new ChildProcess(new ProcessStartInfo(
             tool, ["serve", $"--client-port={port}", "--http-port=0", "--gateway-port=0", "--data-dir", _folder.Combine("data")]));
         await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
         await UserMachine.RunAsync(_folder.Path, $"'{tool}' create /a --servers 127.0.0.1:{port} --timeout 60");
@@ -62,7 +62,7 @@ public sealed class ReleaseTests : IDisposable
         int port = FreePort.Take(), http = FreePort.Take();
         string[] serve = ["serve", $"--client-port={port}", $"--http-port={http}", "--gateway-port=0", "--data-dir"];
         string[] get = ["get", "/jobs/report", "--servers", $"127.0.0.1:{port}"];
-        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/first", .. SiloOptions.AnonymousConsole])))
+        await using (var silo = new ChildProcess(InRoot([.. serve, "/data/first", .. SiloOptions.AnonymousConsole])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
             string program = (await DocumentationPage.ReadCodeAsync("README.md"))["python"].Single().Replace("2181", $"{port}");
@@ -73,7 +73,7 @@ public sealed class ReleaseTests : IDisposable
         }
         await RunAsync(0, "verify", "/data/backup");
         await RunAsync(0, "restore", "/data/backup", "--data-dir", "/data/restored", "--wait", "0");
-        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/restored"])))
+        await using (var silo = new ChildProcess(InRoot([.. serve, "/data/restored"])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
             Assert.Equal("running", (await RunAsync(0, get)).Trim());
@@ -99,7 +99,7 @@ public sealed class ReleaseTests : IDisposable
 
     private async Task<string> RunAsync(int exitCode, params string[] arguments)
     {
-        var result = await RunningProgram.RunAsync(InRoot(arguments));
+        var result = await ChildProcess.RunAsync(InRoot(arguments));
         Assert.True(result.ExitCode == exitCode, result.Output);
         return result.Output;
     }

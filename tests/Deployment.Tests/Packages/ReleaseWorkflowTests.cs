@@ -18,7 +18,7 @@ public sealed class ReleaseWorkflowTests
         var shell = new ProcessStartInfo("bash", ["-ec", $"gh() {{ printf '%s\\n' \"$@\"; }}\n{script}"]);
         shell.Environment["GITHUB_REF_NAME"] = tag;
         shell.Environment["RUNNER_TEMP"] = folder.Path;
-        var (exitCode, output) = await RunningProgram.RunAsync(shell);
+        var (exitCode, output) = await ChildProcess.RunAsync(shell);
         Assert.True(exitCode == 0, output);
         Assert.Contains(flag, output.Split('\n'));
     }

@@ -21,7 +21,7 @@ public sealed class PackedTool : IAsyncLifetime
 
     public string Assembly => _folder.Combine("tools/net11.0/any/coordination.dll");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await UserMachine.RunAsync(
             RepositoryRoot.Path, $"dotnet pack src/Tool -c {BuiltProgram.Configuration} --no-build -o '{_folder.Path}'", MaxTime);
@@ -72,7 +72,7 @@ public sealed class PackedTool : IAsyncLifetime
         return launcher;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         string prefix = _folder.Combine($"{Wine}/wine");
         // This ends only the processes of that prefix. It fails if they have already ended.

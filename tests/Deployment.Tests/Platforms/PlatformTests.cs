@@ -49,10 +49,12 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
     [Fact]
     public async Task Quick_storage_tests_pass_on_Windows()
     {
-        string results = await RunAsync(0, await tool.StartInfoAsync(Wine, Driver, "storage-tests"));
+        string tests = BuiltProgram.Find("tests/Storage.Tests", "Coordination.Storage.Tests");
+        string[] quick = ["-trait-", "Length=long", "-trait-", "Length=release", "-trait-", "Needs=PostgreSQL"];
+        string results = await RunAsync(0, await tool.StartInfoAsync(Wine, tests, ["-noColor", .. quick]));
         output.WriteLine(results);
-        Assert.Matches(@"(?m)^\d{3,} passed", results);
-        Assert.DoesNotMatch("(?m)^skipped: (?!.*: needs Linux)", results);
+        Assert.Matches(@"Total: \d{3,}, Errors: 0, Failed: 0,", results);
+        Assert.DoesNotMatch(@"\[SKIP\]\n(?! *needs Linux)", results);
     }
 
     [Fact]
@@ -96,10 +98,10 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
         var start = await tool.StartInfoAsync(
             Wine, tool.Assembly, ["lock", "/lock", .. Connecting(silo.ConnectionString), "--", .. program, "--gateway-port=0"]);
         start.WorkingDirectory = _folder.Path;
-        using var holder = Process.Start(start)!;
+        await using var holder = new ChildProcess(start);
         await Wait.UntilAsync(IsListening, MaxTime, static () => "the program has not started");
 
-        holder.Kill();
+        holder.Process.Kill();
 
         await Wait.UntilAsync(() => !IsListening());
 
@@ -135,7 +137,7 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
             serve.Environment["COORDINATION_TEST_VALUE_FILES"] = "4096";
         }
         serve.WorkingDirectory = _folder.Path;
-        await using var silo = new RunningProgram(serve);
+        await using var silo = new ChildProcess(serve);
         await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh") || silo.Exit.IsCompleted, MaxTime, () => silo.Output);
         Assert.False(silo.Exit.IsCompleted, silo.Output);
         string[] arguments = [.. command, .. Connecting($"127.0.0.1:{port}")];
@@ -146,7 +148,7 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
     {
         start.WorkingDirectory = _folder.Path;
         start.RedirectStandardInput = true;
-        await using var program = new RunningProgram(start);
+        await using var program = new ChildProcess(start);
         await Wait.UntilAsync(() => program.Exit.IsCompleted, MaxTime, () => program.Output);
         Assert.True(await program.Exit == exitCode, $"{await program.Exit}: {program.Output}");
         return program.Output;

@@ -87,9 +87,9 @@ public sealed class ApplicationTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _ensemble.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _ensemble.DisposeAsync();
 
     private async Task RunAsync(string script, string servers, Func<Task>? move, Func<Task>? kill = null)
     {

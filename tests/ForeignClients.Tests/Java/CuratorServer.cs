@@ -7,9 +7,9 @@ public sealed class CuratorServer : IAsyncLifetime
 
     public SiloProcess Process => _process ?? throw new InvalidOperationException("the server was never started");
 
-    public async Task InitializeAsync() => _process = await SiloProcess.StartAsync();
+    public async ValueTask InitializeAsync() => _process = await SiloProcess.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_process is not null)
             await _process.DisposeAsync();

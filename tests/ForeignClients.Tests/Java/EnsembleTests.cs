@@ -43,8 +43,8 @@ public sealed class EnsembleTests(EnsembleTests.Servers servers, ITestOutputHelp
             Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", "--advertised-client-address", "127.0.0.1"],
         });
 
-        public Task InitializeAsync() => Ensemble.StartAllAsync();
+        public ValueTask InitializeAsync() => Ensemble.StartAllAsync();
 
-        public Task DisposeAsync() => Ensemble.DisposeAsync().AsTask();
+        public ValueTask DisposeAsync() => Ensemble.DisposeAsync();
     }
 }

@@ -1,18 +1,18 @@
 namespace Coordination.ForeignClients.Tests.Java;
 
 /// <summary>The server under test, and Apache ZooKeeper beside it, both new and with the same history.</summary>
-public sealed class ShellServers : IAsyncLifetime
+public sealed class ShellServers : SkippableFixture
 {
     private static readonly Dictionary<string, string> s_enforcesQuotas = new() { ["COORDINATION_ENFORCE_QUOTA"] = "true" };
 
     private SiloProcess? _underTest;
     private SiloProcess? _zooKeeper;
 
-    public SiloProcess UnderTest => _underTest ?? throw new InvalidOperationException("the server was never started");
+    public SiloProcess UnderTest => Started(_underTest);
 
-    public SiloProcess ZooKeeper => _zooKeeper ?? throw new InvalidOperationException("ZooKeeper was never started");
+    public SiloProcess ZooKeeper => Started(_zooKeeper);
 
-    public async Task InitializeAsync()
+    protected override async Task StartAsync()
     {
         // The tests' ZooKeeper has this setting, too. Without it, a silo answers with an error that older clients know.
         _underTest = await SiloProcess.StartAsync(new SiloOptions { Environment = s_enforcesQuotas });
@@ -23,7 +23,7 @@ public sealed class ShellServers : IAsyncLifetime
         });
     }
 
-    public async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_underTest is not null)
             await _underTest.DisposeAsync();

@@ -17,11 +17,11 @@ public sealed class ClusterTests(ITestOutputHelper output)
             {
                 case "take the database away":
                     await cluster.Database.KillAsync();
-                    await scenario.TellAsync("done");
+                    scenario.Tell("done");
                     break;
                 case "bring the database back":
                     await cluster.Database.StartAgainAsync();
-                    await scenario.TellAsync("done");
+                    scenario.Tell("done");
                     break;
             }
         }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Coordination.ForeignClients.Tests.Kazoo;
@@ -23,13 +22,7 @@ internal static class Python
 
     private static ProcessStartInfo Describe(IEnumerable<string> arguments)
     {
-        var startInfo = new ProcessStartInfo(Executable, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
+        var startInfo = new ProcessStartInfo(Executable, arguments);
         startInfo.Environment["PYTHONPATH"] = ScenariosDirectory;
         startInfo.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
         startInfo.Environment["PYTHONIOENCODING"] = "utf-8";
@@ -39,22 +32,8 @@ internal static class Python
     private static async Task RequireKazooAsync()
     {
         const string Packages = "python3-kazoo python3-pure-sasl";
-        Process process;
-        try
-        {
-            process = Process.Start(Describe(["-c", "import kazoo.client, puresasl"]))!;
-        }
-        catch (Win32Exception exception)
-        {
-            throw new Testing.MissingProgramException(Executable, Packages, exception);
-        }
-
-        using (process)
-        {
-            string error = await process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            if (process.ExitCode != 0)
-                throw new Testing.MissingProgramException($"kazoo or puresasl ({error.TrimEnd().Split('\n')[^1]})", Packages);
-        }
+        var (exitCode, error) = await ChildProcess.RunAsync(Describe(["-c", "import kazoo.client, puresasl"]), Packages);
+        if (exitCode != 0)
+            throw new MissingProgramException($"kazoo or puresasl ({error.TrimEnd().Split('\n')[^1]})", Packages);
     }
 }

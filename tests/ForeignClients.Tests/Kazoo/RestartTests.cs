@@ -25,15 +25,15 @@ public sealed class RestartTests(ITestOutputHelper output)
                 case "kill":
                     await server.KillAsync();
                     await server.StartAgainAsync();
-                    await scenario.TellAsync("started");
+                    scenario.Tell("started");
                     break;
                 case "kill and wait":
                     await server.KillAsync();
                     // Longer than the shortest timeout with the tick that it may be rounded up by.
                     await Task.Delay(3.5 * tickTime);
-                    await scenario.TellAsync("starting");
+                    scenario.Tell("starting");
                     await server.StartAgainAsync();
-                    await scenario.TellAsync("started");
+                    scenario.Tell("started");
                     break;
             }
         }

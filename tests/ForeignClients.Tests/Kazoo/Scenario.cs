@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Threading.Channels;
 
 namespace Coordination.ForeignClients.Tests.Kazoo;
 
@@ -14,26 +13,12 @@ internal sealed class Scenario : IAsyncDisposable
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(135);
 
     private readonly string _name;
-    private readonly Process _process;
-    private readonly ProcessOutput _output = new();
-    private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
+    private readonly ChildProcess _process;
 
     private Scenario(string name, ProcessStartInfo startInfo)
     {
         _name = name;
-        _process = new Process { StartInfo = startInfo };
-        _output.Capture(_process);
-        _process.OutputDataReceived += (_, line) =>
-        {
-            if (line.Data is null)
-                _lines.Writer.Complete();
-            else
-                _lines.Writer.TryWrite(line.Data);
-        };
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        ProcessesOfThisRun.Add(_process);
+        _process = new ChildProcess(startInfo);
     }
 
     /// <summary>The names of all scenarios in a folder.</summary>
@@ -69,59 +54,22 @@ internal sealed class Scenario : IAsyncDisposable
     }
 
     /// <summary>The next line that the script says; null when it has ended.</summary>
-    internal async Task<string?> NextLineAsync()
-    {
-        using var timeout = new CancellationTokenSource(s_longest);
-        while (await _lines.Reader.WaitToReadAsync(timeout.Token))
-        {
-            if (_lines.Reader.TryRead(out string? line))
-                return line;
-        }
+    internal Task<string?> NextLineAsync() => _process.ReadLineAsync(s_longest);
 
-        return null;
-    }
-
-    internal async Task TellAsync(string line)
-    {
-        try
-        {
-            await _process.StandardInput.WriteLineAsync(line);
-            await _process.StandardInput.FlushAsync();
-        }
-        catch (IOException)
-        {
-            // The script has ended; how it did is what matters, and FinishAsync tells.
-        }
-    }
+    internal void Tell(string line) => _process.WriteLine(line);
 
     /// <summary>Waits for the script's end and fails where it did.</summary>
     /// <returns>What it had to say.</returns>
     internal async Task<string> FinishAsync()
     {
-        using var timeout = new CancellationTokenSource(s_longest);
-        try
-        {
-            await _process.WaitForExitAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            Assert.Fail($"{_name}.py still runs after {s_longest.TotalSeconds} s:\n{_output.All}");
-        }
-
-        if (_process.ExitCode == LateExitCode)
-            throw new TimingException(_output.StandardError);
-        Assert.True(_process.ExitCode == 0, $"{_name}.py exited with {_process.ExitCode}:\n{_output.All}");
-        return _output.All;
+        int exitCode = await _process.WaitForExitAsync(s_longest);
+        if (exitCode == LateExitCode)
+            throw new TimingException(_process.StandardError);
+        Assert.True(exitCode == 0, $"{_name}.py exited with {exitCode}:\n{_process.Output}");
+        return _process.Output;
     }
 
-    public ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-            _process.Kill(entireProcessTree: true);
-        ProcessesOfThisRun.Remove(_process);
-        _process.Dispose();
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private static Task<ProcessStartInfo> DescribeAsync(
         string folder, string name, string server, TimeSpan tickTime, params string[] arguments)

@@ -10,7 +10,7 @@ public sealed class SecurityServer : IAsyncLifetime
 
     public TimeSpan TickTime { get; } = TimeSpan.FromSeconds(2);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         string users = _directory.Combine("jaas.conf");
         // The users of kazoo's own tests.
@@ -28,7 +28,7 @@ public sealed class SecurityServer : IAsyncLifetime
         });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_silo is not null)
             await _silo.DisposeAsync();

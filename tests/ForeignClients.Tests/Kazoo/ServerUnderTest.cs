@@ -24,7 +24,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>How our own servers are started.</summary>
     public static SiloOptions OwnServer { get; } = new() { TickTime = s_ownTick };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (Given is null)
             _own = await SiloProcess.StartAsync(OwnServer);
@@ -32,7 +32,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
             TickTime = await MeasureTickTimeAsync(Given);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_own is not null)
             await _own.DisposeAsync();

@@ -43,7 +43,7 @@ public abstract class SuiteCluster(ClusterMode mode, SecuredPort? secured = null
     public string ControlPort =>
         ((IPEndPoint)_control.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         string users = _directory.Combine("jaas.conf");
         await File.WriteAllTextAsync(users, Users);
@@ -62,7 +62,7 @@ public abstract class SuiteCluster(ClusterMode mode, SecuredPort? secured = null
         _controlled = AnswerAsync(_stopping.Token);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         if (_controlled is not null)

@@ -7,7 +7,7 @@ public sealed class SharedHost : IAsyncLifetime
 
     public IGrainFactory Grains => _host!.Grains;
 
-    public async Task InitializeAsync() => _host = await LocalHost.StartAsync();
+    public async ValueTask InitializeAsync() => _host = await LocalHost.StartAsync();
 
-    public async Task DisposeAsync() => await _host!.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _host!.DisposeAsync();
 }

@@ -23,13 +23,13 @@ public sealed class ConnectionGrainTests : IAsyncLifetime
 
     private ConnectionPipe Pipe => _connections.Opened[0];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings { Time = _time, Connections = _connections });
         _grain = _silo.Grains.GetGrain<IConnectionGrain>(Guid.NewGuid());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

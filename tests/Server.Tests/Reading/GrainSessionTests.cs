@@ -20,13 +20,13 @@ public sealed class GrainSessionTests : IAsyncLifetime
     // The same session, used on the silo that is behind.
     private GrainSession OnSecondSilo => new(_silos.Second.Grains, _session.Ticket);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _silos.StartAsync();
         _session = await GrainSession.OpenAsync(_silos.First.Grains, Id, _opening);
     }
 
-    public async Task DisposeAsync() => await _silos.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _silos.DisposeAsync();
 
     [Fact]
     public async Task Session_reads_its_own_writes()

@@ -13,7 +13,7 @@ public sealed class ReplicaReaderTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private ReplicaReader _reader = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _silos.StartAsync();
         var silo = _silos.Second;
@@ -21,7 +21,7 @@ public sealed class ReplicaReaderTests : IAsyncLifetime
             silo.Replica, new LogTailReader(silo.Log, silo.Replica, silo.Pipeline, TimeProvider.System), silo.Permission, _time);
     }
 
-    public async Task DisposeAsync() => await _silos.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _silos.DisposeAsync();
 
     [Fact]
     public async Task Applied_zxid_is_read_without_request_to_log()

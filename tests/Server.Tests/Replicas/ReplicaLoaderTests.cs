@@ -23,17 +23,17 @@ public sealed class ReplicaLoaderTests : IAsyncLifetime
 
     private string CheckpointPath => _folder.Combine("checkpoint.db");
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         var incarnation = Guid.NewGuid();
         SqliteLog.Create(LogPath, incarnation);
         SqliteCheckpoint.Create(CheckpointPath, incarnation, Genesis.State, Genesis.Znodes());
         _log = SqliteLog.Open(LogPath);
         _checkpoint = SqliteCheckpoint.Open(CheckpointPath);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         await _checkpoint.DisposeAsync();

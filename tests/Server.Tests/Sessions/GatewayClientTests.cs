@@ -21,13 +21,13 @@ public sealed class GatewayClientTests : IAsyncLifetime
     private SiloInProcess _silo = null!;
     private GatewayClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path);
         _client = await GatewayClient.ConnectAsync(_silo);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _silo.DisposeAsync();

@@ -24,7 +24,7 @@ public sealed class QueuedCallTests : IAsyncLifetime
 
     private ISessionGrain Session => _client.Session(1);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings
         {
@@ -39,7 +39,7 @@ public sealed class QueuedCallTests : IAsyncLifetime
         _append = ((FaultyLog)_silo.Log).Hold();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _append.Release();
         await _client.DisposeAsync();

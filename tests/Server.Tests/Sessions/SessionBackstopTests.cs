@@ -34,9 +34,9 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
 
     public static TheoryData<Stage> Stages => [.. Enum.GetValues<Stage>()];
 
-    public Task InitializeAsync() => StartAsync(adopts: true);
+    public ValueTask InitializeAsync() => StartAsync(adopts: true);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

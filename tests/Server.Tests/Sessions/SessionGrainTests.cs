@@ -20,9 +20,9 @@ public sealed class SessionGrainTests : IAsyncLifetime
 
     private ISessionGrain Session => _silo.Session(Id);
 
-    public Task InitializeAsync() => StartAsync();
+    public ValueTask InitializeAsync() => StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

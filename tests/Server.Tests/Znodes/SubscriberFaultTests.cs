@@ -26,13 +26,13 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
 
     private IZnodeGrain Watched => _silo.Znode(Path);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await StartAsync(new SiloSettings());
         await Watched.CreateAsync(new ZnodeCreation(null));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -24,14 +24,14 @@ public sealed class TicketTests : IAsyncLifetime
 
     private IZnodeGrain Hers => _silo.Znode("/hers");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path);
         _ticket = await _silo.Session(1).OpenAsync(_asAlice);
         await Hers.CreateAsync(new ZnodeCreation([1], Acl: [new Acl(Permissions.All, new Identity("auth", ""))]), _ticket);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -20,14 +20,14 @@ public sealed class ZnodeAccessTests : IAsyncLifetime
 
     private IZnodeGrain Hers => _silo.Znode("/hers");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path);
         _owner = await _silo.OpenSessionAsync(1, credentials: Digest("alice:secret"));
         await Hers.CreateAsync(_hers, _owner);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -15,10 +15,10 @@ public sealed class ZnodeAuditTests : IAsyncLifetime
     private readonly RecordedAudit _audit = new();
     private SiloInProcess _silo = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings { Audit = _audit });
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -11,9 +11,9 @@ public sealed class ZnodeGrainTests : IAsyncLifetime
     private readonly TempFolder _folder = new();
     private SiloInProcess _silo = null!;
 
-    public async Task InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
+    public async ValueTask InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

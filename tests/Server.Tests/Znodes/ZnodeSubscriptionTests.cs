@@ -20,9 +20,9 @@ public sealed class ZnodeSubscriptionTests : IAsyncLifetime
 
     private IZnodeGrain Watched => _silo.Znode(Path);
 
-    public async Task InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
+    public async ValueTask InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

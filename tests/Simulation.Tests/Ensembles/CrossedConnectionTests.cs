@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Simulation.Tests.Ensembles;
 
 /// <summary>A leader and a follower have dialled each other, and each sends on another connection.</summary>
-public sealed class CrossedConnectionTests : IAsyncLifetime, IDisposable, IPeerListener
+public sealed class CrossedConnectionTests : IAsyncLifetime, IPeerListener
 {
     private static readonly MemberId s_leader = new(1, 11);
     private static readonly MemberId s_follower = new(2, 22);
@@ -33,7 +33,7 @@ public sealed class CrossedConnectionTests : IAsyncLifetime, IDisposable, IPeerL
     private FrameStream _toLeader = null!;
     private FrameStream _fromLeader = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var token = _stopping.Token;
         var log = new MemberLogger(NullLogger<EnsembleNode>.Instance);
@@ -54,15 +54,11 @@ public sealed class CrossedConnectionTests : IAsyncLifetime, IDisposable, IPeerL
         await _connected.WaitAsync(token);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         _network.Close();
         await _listening;
-    }
-
-    public void Dispose()
-    {
         _toLeader.Dispose();
         _fromLeader.Dispose();
         _leaderPort.Dispose();

@@ -113,9 +113,9 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         Assert.Equal(3, disk.Read(rows[0].AsTail(), through: 17, 5 * Megabyte)[0].Position);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _folder.CloseAsync(Wait.Timeout);
         _directory.Dispose();

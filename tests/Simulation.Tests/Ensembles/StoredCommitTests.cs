@@ -76,9 +76,9 @@ public sealed class StoredCommitTests : IPeers, IAsyncLifetime
     [Fact]
     public Task Read_after_an_uncommitted_row_does_not_stop_the_member() => AssertOnlyTheReadFailsAsync(after: _rows[^1].AsTail());
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _folder.CloseAsync(Wait.Timeout);
         _directory.Dispose();

@@ -11,14 +11,14 @@ public abstract class AdministeredDatabaseTest : IAsyncLifetime
 
     private protected PostgresDatabase Database { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Server = await PostgresServer.StartAsync();
         await Server.QueryAsync("CREATE ROLE tenant LOGIN", "GRANT CREATE ON DATABASE postgres TO tenant");
         Database = await OpenAsync("cluster");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Database.DisposeAsync();
         await Server.DisposeAsync();

@@ -22,7 +22,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
     private PostgresDatabase _database = null!;
     private LogTail _tail;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _database = await PostgresDatabase.OpenAsync(
             fixture.Server.ConnectionString, _cluster, Genesis.State, Genesis.Znodes(), default);
@@ -30,7 +30,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         _tail = await _database.Log.AppendAsync(default, "first");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _appenders.ForEach(appender => appender.Dispose());
         await _connections.DisposeAsync();

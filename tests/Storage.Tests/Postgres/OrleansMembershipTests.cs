@@ -18,7 +18,7 @@ public sealed class OrleansMembershipTests(PostgresFixture fixture) : IAsyncLife
     private readonly string _cluster = $"members {Guid.NewGuid():N}";
     private NpgsqlConnection _connection = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await (await PostgresDatabase.OpenAsync(
             fixture.Server.ConnectionString, _cluster, Genesis.State, Genesis.Znodes(), default)).DisposeAsync();
@@ -29,7 +29,7 @@ public sealed class OrleansMembershipTests(PostgresFixture fixture) : IAsyncLife
         Assert.Equal(true, await RunAsync("InsertMembershipKey", ("Version", 0)));
     }
 
-    public async Task DisposeAsync() => await _connection.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _connection.DisposeAsync();
 
     [Fact]
     public async Task Silo_with_a_slow_clock_is_not_considered_silent()

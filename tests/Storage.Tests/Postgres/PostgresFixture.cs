@@ -2,14 +2,13 @@ namespace Coordination.Storage.Tests.Postgres;
 
 /// <summary>A PostgreSQL server for all tests that do not restart or reconfigure it.</summary>
 [CollectionDefinition("PostgreSQL")]
-public sealed class PostgresFixture : IAsyncLifetime, ICollectionFixture<PostgresFixture>
+public sealed class PostgresFixture : SkippableFixture, ICollectionFixture<PostgresFixture>
 {
     private PostgresServer? _server;
 
-    public PostgresServer Server => _server ?? throw new InvalidOperationException("PostgreSQL has not started");
+    public PostgresServer Server => Started(_server);
 
-    public async Task InitializeAsync() => _server = await PostgresServer.StartAsync();
+    public override ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    // xunit also disposes a fixture whose start has failed.
-    public Task DisposeAsync() => _server?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    protected override async Task StartAsync() => _server = await PostgresServer.StartAsync();
 }

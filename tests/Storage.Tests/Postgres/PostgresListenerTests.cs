@@ -17,7 +17,7 @@ public sealed class PostgresListenerTests(PostgresFixture fixture) : IAsyncLifet
     private PostgresDatabase _sender = null!;
     private PostgresDatabase _receiver = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _sender = await OpenAsync(fixture.Server.ConnectionString);
         var settings = new NpgsqlConnectionStringBuilder(fixture.Server.ConnectionString) { Port = _proxy.EndPoint.Port };
@@ -26,7 +26,7 @@ public sealed class PostgresListenerTests(PostgresFixture fixture) : IAsyncLifet
         Assert.Equal(0, await WaitAsync());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Wait.ForAsync(_receiver.DisposeAsync().AsTask());
         await _sender.DisposeAsync();

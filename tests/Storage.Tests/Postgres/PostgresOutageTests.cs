@@ -11,14 +11,14 @@ public sealed class PostgresOutageTests : IAsyncLifetime
     private PostgresServer _server = null!;
     private PostgresDatabase _database = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await PostgresServer.StartAsync();
         _database = await PostgresDatabase.OpenAsync(
             _server.ConnectionString, "cluster", Genesis.State, Genesis.Znodes(), default);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _database.DisposeAsync();
         await _server.DisposeAsync();

@@ -21,9 +21,9 @@ public sealed class PostgresRoleTests(PostgresFixture fixture) : IAsyncLifetime
     private string Address => ConnectionStringCheck.ExpectValid(
         $"postgresql://{_name}:a%2Fb%3B%40@127.0.0.1:{fixture.Server.Port}/postgres?sslmode=disable");
 
-    public Task InitializeAsync() => RunAsync("CREATE ROLE NAME LOGIN PASSWORD 'a/b;@'; CREATE SCHEMA NAME AUTHORIZATION NAME");
+    public ValueTask InitializeAsync() => RunAsync("CREATE ROLE NAME LOGIN PASSWORD 'a/b;@'; CREATE SCHEMA NAME AUTHORIZATION NAME");
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("DROP SCHEMA NAME; DROP ROLE NAME", "role \"NAME\" does not exist")]

@@ -25,14 +25,14 @@ public sealed class PostgresSchemaLockTests(PostgresFixture fixture) : IAsyncLif
     private NpgsqlConnection _holder = null!;
     private NpgsqlConnection _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await (await OpenAsync(s_longTimeouts)).DisposeAsync();
         _holder = await ConnectAsync("backup");
         _other = await ConnectAsync("other");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _holder.DisposeAsync();
         await _other.DisposeAsync();

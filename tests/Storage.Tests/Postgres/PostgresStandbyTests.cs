@@ -18,7 +18,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
     private PostgresServer _server = null!;
     private PostgresDatabase _database = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await PostgresServer.StartAsync();
         // The warning must arrive although this role does not want any.
@@ -32,7 +32,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
             $"{_server.ConnectionString};Options=-c synchronous_commit=off", "cluster", Genesis.State, Genesis.Znodes(), default);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _database.DisposeAsync();
         await _server.DisposeAsync();

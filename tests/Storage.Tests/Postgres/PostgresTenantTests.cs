@@ -21,10 +21,10 @@ public sealed class PostgresTenantTests(PostgresFixture fixture) : IAsyncLifetim
 
     private string Login => $"{fixture.Server.ConnectionString};Username={_role}";
 
-    public Task InitializeAsync() =>
+    public ValueTask InitializeAsync() =>
         QueryAsync(_administrator, $"CREATE ROLE {_role} LOGIN PASSWORD 'old'; GRANT CREATE ON DATABASE postgres TO {_role}");
 
-    public async Task DisposeAsync() => await _administrator.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _administrator.DisposeAsync();
 
     [Fact]
     public async Task Concurrent_work_stays_within_the_documented_connections()

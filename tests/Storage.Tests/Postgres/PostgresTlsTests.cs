@@ -104,12 +104,10 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
 
     private static async Task<bool> RunPsqlAsync(string address, Dictionary<string, string> variables)
     {
-        var start = new ProcessStartInfo("psql", ["-XAtqw", address, "-c", ""]) { RedirectStandardError = true };
+        var start = new ProcessStartInfo("psql", ["-XAtqw", address, "-c", ""]);
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
-        using var psql = Process.Start(start)!;
-        await Wait.ForAsync(psql.WaitForExitAsync());
-        return psql.ExitCode == 0;
+        return (await ChildProcess.RunAsync(start)).ExitCode == 0;
     }
 
     private static async Task<string?> FindFailureAsync(string address, Dictionary<string, string> variables)
@@ -128,7 +126,7 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
 
         public string Sockets { get; private set; } = "";
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             using var right = new TestAuthority("right");
             using var certificate = right.Sign("CN=localhost");
@@ -154,7 +152,7 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
             await Database.SetAsync("ssl_max_protocol_version", "TLSv1.2");
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await Database.DisposeAsync();
             Files.Dispose();

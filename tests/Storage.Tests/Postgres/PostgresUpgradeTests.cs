@@ -13,14 +13,14 @@ public sealed class PostgresUpgradeTests(PostgresFixture fixture) : IAsyncLifeti
     private readonly string _cluster = $"older {Guid.NewGuid():N}";
     private NpgsqlConnection _connection = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = new NpgsqlConnectionStringBuilder(fixture.Server.ConnectionString) { SearchPath = $"\"{_cluster}\"" };
         _connection = new NpgsqlConnection(settings.ConnectionString);
         await _connection.OpenAsync();
     }
 
-    public async Task DisposeAsync() => await _connection.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _connection.DisposeAsync();
 
     [Fact]
     public async Task Concurrent_starts_upgrade_the_schema_once()

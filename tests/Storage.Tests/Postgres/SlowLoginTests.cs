@@ -18,9 +18,9 @@ public sealed class SlowLoginTests(PostgresFixture fixture) : IAsyncLifetime
     private readonly SiloEntry _silo = new(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
     private readonly TcpProxy _proxy = new(new IPEndPoint(IPAddress.Loopback, fixture.Server.Port));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _proxy.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _proxy.DisposeAsync();
 
     [Theory]
     [InlineData(3.2, "", false)]

@@ -29,9 +29,9 @@ public abstract class ValueLogTest : IAsyncLifetime
 
     private protected long References => Query("SELECT count(*) FROM log WHERE length(body) = 0");
 
-    public Task InitializeAsync() => ReopenAsync(AllRows);
+    public ValueTask InitializeAsync() => ReopenAsync(AllRows);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await CloseAsync();
         _temp.Dispose();

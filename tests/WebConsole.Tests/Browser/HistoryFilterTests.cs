@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 
@@ -84,40 +83,31 @@ public sealed class HistoryFilterTests(SharedServers servers)
                     DateTimeOffset.FromUnixTimeSeconds((now - 600) / seconds * seconds), static (_, _) => Task.CompletedTask);
         }
         using var folder = new TemporaryDirectory();
-        var output = new ProcessOutput();
-        using var node = StartSample(console, folder.Path, output);
-        try
+        await using var node = StartSample(console, folder.Path);
+        // Each tick sets the znode of its job twice.
+        foreach (var (name, seconds) in s_sampleJobs)
         {
-            // Each tick sets the znode of its job twice.
-            foreach (var (name, seconds) in s_sampleJobs)
-            {
-                await Wait.UntilAsync(
-                    async () => (await console.Client.ExistsAsync($"/taier/jobs/{name}"))!.Value.Version >= 2 * 600 / seconds,
-                    TimeSpan.FromMinutes(5), () => output.All);
-            }
-            await using var tab = await servers.OpenAsync(console);
-            foreach (string url in (string[])["/history", "/history?since=10m"])
-            {
-                await tab.GoAsync(url);
-                await Expect(tab[$".history li:has(.strong:has-text('{Setting}'))"].Locator("del, ins"))
-                    .ToHaveTextAsync(["20", "45"]);
-                await Expect(tab[".history"]).Not.ToContainTextAsync("/claim-");
-            }
-            Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-history-groups"));
-            await tab.NavigateAsync(() => tab[".history li p:has-text('/clicks/result-*') a"].ClickAsync());
-            await Expect(tab[".history li .strong:has-text('/clicks/result-')"]).ToHaveCountAsync(50);
-            await tab.GoAsync("/history");
-            await tab.FollowAsync("Every change");
-            await Expect(tab[".history"]).Not.ToContainTextAsync(Setting);
+            await Wait.UntilAsync(
+                async () => (await console.Client.ExistsAsync($"/taier/jobs/{name}"))!.Value.Version >= 2 * 600 / seconds,
+                TimeSpan.FromMinutes(5), () => node.Output);
         }
-        finally
+        await using var tab = await servers.OpenAsync(console);
+        foreach (string url in (string[])["/history", "/history?since=10m"])
         {
-            node.Kill();
-            await node.WaitForExitAsync().WaitAsync(Wait.Timeout);
+            await tab.GoAsync(url);
+            await Expect(tab[$".history li:has(.strong:has-text('{Setting}'))"].Locator("del, ins"))
+                .ToHaveTextAsync(["20", "45"]);
+            await Expect(tab[".history"]).Not.ToContainTextAsync("/claim-");
         }
+        Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-history-groups"));
+        await tab.NavigateAsync(() => tab[".history li p:has-text('/clicks/result-*') a"].ClickAsync());
+        await Expect(tab[".history li .strong:has-text('/clicks/result-')"]).ToHaveCountAsync(50);
+        await tab.GoAsync("/history");
+        await tab.FollowAsync("Every change");
+        await Expect(tab[".history"]).Not.ToContainTextAsync(Setting);
     }
 
-    private static Process StartSample(ConsoleUnderTest console, string folder, ProcessOutput output)
+    private static ChildProcess StartSample(ConsoleUnderTest console, string folder)
     {
         var startInfo = BuiltProgram.StartInfo("samples/Scheduler", "Coordination.Scheduler");
         string[] arguments =
@@ -129,12 +119,6 @@ public sealed class HistoryFilterTests(SharedServers servers)
         ];
         foreach (string argument in arguments)
             startInfo.ArgumentList.Add(argument);
-        startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        var process = new Process { StartInfo = startInfo };
-        output.Capture(process);
-        process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return process;
+        return new ChildProcess(startInfo);
     }
 }

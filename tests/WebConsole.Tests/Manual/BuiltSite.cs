@@ -20,7 +20,7 @@ public sealed class BuiltSite : IAsyncLifetime
         await UserMachine.RunAsync(clone, command.Replace(" site ", $" '{output}' --no-build "), s_timeout);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // The other libraries were built with the solution, and other tests are using them.
         await UserMachine.RunAsync(RepositoryRoot.Path, "dotnet build -c Release src/Aspire.Hosting", s_timeout);
@@ -33,7 +33,7 @@ public sealed class BuiltSite : IAsyncLifetime
         await _server.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_server is not null)
             await _server.DisposeAsync();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace Coordination.WebConsole.Tests.Support;
@@ -6,8 +5,7 @@ namespace Coordination.WebConsole.Tests.Support;
 /// <summary><c>coordination console</c> on a free port, in a working folder without its files.</summary>
 public sealed class ToolProcess : IAsyncDisposable
 {
-    private readonly Process _process;
-    private readonly ProcessOutput _output = new();
+    private readonly ChildProcess _process;
 
     public ToolProcess(string[] arguments)
     {
@@ -16,34 +14,20 @@ public sealed class ToolProcess : IAsyncDisposable
         foreach (string argument in (string[])["console", .. port, .. arguments])
             startInfo.ArgumentList.Add(argument);
         startInfo.WorkingDirectory = Path.GetTempPath();
-        startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        _process = new Process { StartInfo = startInfo };
-        _output.Capture(_process);
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new ChildProcess(startInfo);
     }
 
-    public string Output => _output.All;
+    public string Output => _process.Output;
 
     public async Task<Uri> ReadUrlAsync() => new(await ReadAsync(@"is at (\S+)"));
 
     public Task<string> ReadPasswordAsync() => ReadAsync(@"log in as operator: (\w+)");
 
-    public void Interrupt() => UnixSignal.Send(_process.Id, UnixSignal.Terminate);
+    public void Interrupt() => _process.Terminate();
 
-    public async Task<int> WaitForExitAsync()
-    {
-        await _process.WaitForExitAsync().WaitAsync(Wait.Timeout);
-        return _process.ExitCode;
-    }
+    public Task<int> WaitForExitAsync() => _process.WaitForExitAsync(Wait.Timeout);
 
-    public async ValueTask DisposeAsync()
-    {
-        _process.Kill();
-        await WaitForExitAsync();
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private async Task<string> ReadAsync(string pattern)
     {

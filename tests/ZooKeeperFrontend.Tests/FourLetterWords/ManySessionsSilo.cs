@@ -4,7 +4,7 @@ using Coordination.ZooKeeperFrontend.Tests.Wire;
 namespace Coordination.ZooKeeperFrontend.Tests.FourLetterWords;
 
 /// <summary>A silo with thousands of sessions, some of them connected, and a hundred thousand ephemerals.</summary>
-public sealed class ManySessionsSilo : RunningSilo, IAsyncLifetime
+public sealed class ManySessionsSilo : RunningSilo
 {
     /// <summary>The number of sessions with one ephemeral.</summary>
     public const int Owners = 5000;
@@ -40,11 +40,11 @@ public sealed class ManySessionsSilo : RunningSilo, IAsyncLifetime
 
     public HttpClient Http { get; }
 
-    public override async Task InitializeAsync()
+    protected override async Task StartAsync()
     {
         if (SiloExecutable.StandIn is not null)
             return;
-        await base.InitializeAsync();
+        await base.StartAsync();
         for (int first = 0; first < Owners; first += AtOnce)
             await Task.WhenAll(Enumerable.Range(first, AtOnce).Select(OwnOneAsync));
         var owner = await ConnectWireAsync(SessionTimeout);
@@ -57,12 +57,12 @@ public sealed class ManySessionsSilo : RunningSilo, IAsyncLifetime
         }
     }
 
-    async Task IAsyncLifetime.DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         Http.Dispose();
         foreach (var connection in _connections)
             connection.Dispose();
-        await DisposeAsync();
+        await base.DisposeAsync();
     }
 
     private async Task OwnOneAsync(int number)

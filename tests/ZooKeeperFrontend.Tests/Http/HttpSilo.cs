@@ -17,7 +17,7 @@ public sealed class HttpSilo : RunningSilo
     public HttpClient Http { get; }
 
     // Apache ZooKeeper, which can replace the silo, has no such pages.
-    public override Task InitializeAsync() =>
+    public override ValueTask InitializeAsync() =>
         SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
 }
 

@@ -15,14 +15,14 @@ public sealed class TreeReaderTests(ITestOutputHelper output) : IAsyncLifetime
     private SiloProcess _silo = null!;
     private CoordinationClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloProcess.StartAsync();
         _client = await CoordinationClient.ConnectAsync(_silo.HostAndPort);
         await _client.CreateAsync("/t", "");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _silo.DisposeAsync();

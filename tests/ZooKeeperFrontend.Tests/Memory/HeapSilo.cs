@@ -6,7 +6,7 @@ using Coordination.Server.Memory;
 namespace Coordination.ZooKeeperFrontend.Tests.Memory;
 
 /// <summary>A silo with the chart's heap and default limits, whose heap and accounts can be measured.</summary>
-public sealed class HeapSilo : RunningSilo, IDisposable
+public sealed class HeapSilo : RunningSilo
 {
     public const int SessionTimeout = 300_000;
     public const string Superuser = "super:test";
@@ -24,7 +24,7 @@ public sealed class HeapSilo : RunningSilo, IDisposable
         : base(new SiloOptions
         {
             NeedsNewProcess = true,
-            Environment = new Dictionary<string, string>(probe.Environment.Concat(disk?.Environment.AsEnumerable() ?? []))
+            Environment = new Dictionary<string, string>(probe.Environment)
             {
                 ["DOTNET_GCHeapHardLimit"] = $"{768 << 20:x}",
             },
@@ -53,10 +53,13 @@ public sealed class HeapSilo : RunningSilo, IDisposable
         @"Cannot (update the checkpoint|trim the log).*checkpoint\.db: .*database or disk is full";
 
     // Apache ZooKeeper, which can replace the silo, has no such accounts.
-    public override Task InitializeAsync() => SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
+    protected override IReadOnlyDictionary<string, string>? Preload => _disk?.Environment;
 
-    public void Dispose()
+    protected override Task StartAsync() => SiloExecutable.StandIn is null ? base.StartAsync() : Task.CompletedTask;
+
+    public override async ValueTask DisposeAsync()
     {
+        await base.DisposeAsync();
         _http.Dispose();
         _disk?.Dispose();
     }

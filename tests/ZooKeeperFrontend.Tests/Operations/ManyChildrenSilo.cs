@@ -11,9 +11,9 @@ public sealed class ManyChildrenSilo() : RunningSilo(new SiloOptions { TickTime 
     /// <summary>The name of a permanent child. Other names fit between any two of them.</summary>
     public static string NameOf(int number) => $"child-{number:d7}0";
 
-    public override async Task InitializeAsync()
+    protected override async Task StartAsync()
     {
-        await base.InitializeAsync();
+        await base.StartAsync();
         await using var client = await ConnectAsync();
         await client.CreateAsync("/long", null);
         for (int i = 0; i < Children; i += InAMulti)

@@ -57,17 +57,15 @@ public sealed class PreviousDataFolderTests
         using var directory = new TemporaryDirectory();
         WriteLog(directory.Combine("here"));
         string configuration = AppContext.BaseDirectory.Contains("/Release/", StringComparison.Ordinal) ? "Release" : "Debug";
-        using var run = Process.Start(new ProcessStartInfo("dotnet",
+        var run = await ChildProcess.RunAsync(new ProcessStartInfo("dotnet",
             [
                 "run", "--no-build", "-c", configuration, "--project", Path.Combine(RepositoryRoot.Path, "src", "Silo"), "--",
                 "--client-port", $"{FreePort.Take()}", "--http-port", "0", "--data-dir", "here",
             ])
         {
             WorkingDirectory = directory.Path,
-            RedirectStandardError = true,
-        })!;
-        Assert.Contains($"coordination: {directory.Combine("here/log.db")} ", await run.StandardError.ReadToEndAsync());
-        await run.WaitForExitAsync();
+        });
+        Assert.Contains($"coordination: {directory.Combine("here/log.db")} ", run.Output);
     }
 
     private static string WriteLog(string folder)

@@ -1,22 +1,13 @@
-using System.Diagnostics;
-
 namespace Coordination.ZooKeeperFrontend.Tests.Options;
 
 /// <summary>A silo process with only the given arguments.</summary>
 internal sealed class SiloCommand : IAsyncDisposable
 {
-    private readonly Process _process;
-    private readonly Task<string> _standardOutput;
-    private readonly Task<string> _standardError;
+    private readonly ChildProcess _process;
 
-    private SiloCommand(Process process)
-    {
-        _process = process;
-        _standardOutput = process.StandardOutput.ReadToEndAsync();
-        _standardError = process.StandardError.ReadToEndAsync();
-    }
+    private SiloCommand(ChildProcess process) => _process = process;
 
-    public int ProcessId => _process.Id;
+    public int ProcessId => _process.Process.Id;
 
     public static SiloCommand Start(
         IEnumerable<string> arguments, string? workingDirectory = null,
@@ -29,11 +20,7 @@ internal sealed class SiloCommand : IAsyncDisposable
             startInfo.Environment[name] = value;
         if (workingDirectory is not null)
             startInfo.WorkingDirectory = workingDirectory;
-        startInfo.RedirectStandardOutput = true;
-        startInfo.RedirectStandardError = true;
-        var process = Process.Start(startInfo)!;
-        ProcessesOfThisRun.Add(process);
-        return new SiloCommand(process);
+        return new SiloCommand(new ChildProcess(startInfo));
     }
 
     /// <summary>Starts a silo that must fail to start with one line.</summary>
@@ -54,19 +41,11 @@ internal sealed class SiloCommand : IAsyncDisposable
     /// <summary>Waits for the exit of the process.</summary>
     public async Task<(int ExitCode, string Output, string Error)> WaitAsync()
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await _process.WaitForExitAsync(timeout.Token);
-        return (_process.ExitCode, await _standardOutput, await _standardError);
+        int exitCode = await _process.WaitForExitAsync(TimeSpan.FromSeconds(60));
+        return (exitCode, _process.StandardOutput, _process.StandardError);
     }
 
-    public void Terminate() => UnixSignal.Send(_process.Id, UnixSignal.Terminate);
+    public void Terminate() => _process.Terminate();
 
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-            _process.Kill();
-        await _process.WaitForExitAsync();
-        ProcessesOfThisRun.Remove(_process);
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

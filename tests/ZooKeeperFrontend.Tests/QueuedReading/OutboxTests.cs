@@ -28,15 +28,15 @@ public sealed class OutboxTests : IAsyncLifetime
     private Outbox _outbox = null!;
     private int _encoded;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _memory = new MemoryBudget(new MemoryLimits(Heap: 1 << 30), _replica);
         var output = new ClientOutput(_pipe.Writer, socket: null);
         _outbox = new Outbox(output, _aborted.SetResult, _replica.State.Watches.Events, _memory, _slices);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _slices.Dispose();
         return _pipe.Reader.CompleteAsync().AsTask();

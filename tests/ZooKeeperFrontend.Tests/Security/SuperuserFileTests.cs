@@ -39,9 +39,7 @@ public sealed class SuperuserFileTests : IDisposable
 
         File.Copy(written.Name, _folder.Combine($"{SuperuserFile.Prefix}abandoned"));
         string pipe = _folder.Combine($"{SuperuserFile.Prefix}pipe");
-        using var creation = Process.Start("mkfifo", ["-m", "600", pipe]);
-        await Wait.ForAsync(creation.WaitForExitAsync());
-        Assert.Equal(0, creation.ExitCode);
+        ChildProcess.Expect("mkfifo", "-m", "600", pipe);
         Assert.Equal([written.Name], SuperuserFile.ListLive(_folder.Path));
         Assert.Null(SuperuserFile.TryRead(pipe));
         File.SetUnixFileMode(written.Name, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);

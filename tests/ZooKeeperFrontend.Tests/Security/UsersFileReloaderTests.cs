@@ -131,11 +131,10 @@ public sealed class UsersFileReloaderTests : IDisposable
     [LinuxFact]
     public async Task Pipe_is_read_only_once()
     {
-        using var mkfifo = Process.Start("mkfifo", [UsersFile]);
-        await mkfifo.WaitForExitAsync();
-        using var writer = Process.Start("sh", ["-c", "echo anna:old > \"$0\"", UsersFile]);
+        ChildProcess.Expect("mkfifo", UsersFile);
+        await using var writer = new ChildProcess(new ProcessStartInfo("sh", ["-c", "echo anna:old > \"$0\"", UsersFile]));
         Start();
-        await writer.WaitForExitAsync();
+        await writer.WaitForExitAsync(Wait.Timeout);
         Assert.Equal("anna:old\n", Users);
         Assert.Null(_options.Reloader);
     }

@@ -11,13 +11,13 @@ public sealed class ServiceStopTests : IAsyncLifetime
 {
     private TestSilo _silo = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Environment.ExitCode = 0;
         _silo = await TestSilo.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Environment.ExitCode = 0;
         await _silo.DisposeAsync();

@@ -17,9 +17,9 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
 
     private List<IJobExecutionContext> Runs => [.. _instances.SelectMany(static instance => instance.Runs)];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _end.TrySetResult();
         foreach (var instance in _instances)
@@ -299,8 +299,8 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
         public CoordinationClientOptions NewApplication() =>
             Application ?? new() { ConnectionString = $"{Silo.HostAndPort}/test-{Guid.NewGuid():n}" };
 
-        public async Task InitializeAsync() => Silo = await SiloProcess.StartAsync();
+        public async ValueTask InitializeAsync() => Silo = await SiloProcess.StartAsync();
 
-        public async Task DisposeAsync() => await Silo.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Silo.DisposeAsync();
     }
 }

@@ -41,9 +41,9 @@ public sealed class JobSimulationTests : IAsyncLifetime
         Record.Exception(new DeploymentSimulation(_unused, seed, sabotage).Run) is BrokenRuleException broken
         && broken.Message.StartsWith(rule, StringComparison.Ordinal));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _unused.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _unused.DisposeAsync();
 
     private void Run(int count)
     {

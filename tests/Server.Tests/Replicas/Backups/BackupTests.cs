@@ -28,9 +28,9 @@ public sealed class BackupTests : IAsyncLifetime
     private SiloInProcess _silo = null!;
     private long _lastSession = 100;
 
-    public Task InitializeAsync() => StartAsync(null);
+    public ValueTask InitializeAsync() => StartAsync(null);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -18,9 +18,9 @@ public sealed class ChainTests : IAsyncLifetime
     private readonly List<string> _losses = [], _warnings = [];
 
     // A backup, and two change files.
-    public Task InitializeAsync() => _service.SaveAsync("/a", "/b", "/c");
+    public ValueTask InitializeAsync() => _service.SaveAsync("/a", "/b", "/c");
 
-    public async Task DisposeAsync() => await _service.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _service.DisposeAsync();
 
     [Fact]
     public async Task Each_moment_is_restored_across_leaders_and_backups()

@@ -11,9 +11,9 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
 
     private ChangeRecorder Recorder => _service.Recorder;
 
-    public Task InitializeAsync() => _service.SaveAsync("/a", "/b");
+    public ValueTask InitializeAsync() => _service.SaveAsync("/a", "/b");
 
-    public async Task DisposeAsync() => await _service.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _service.DisposeAsync();
 
     [Fact]
     public async Task File_needs_the_interval_and_the_write_of_a_client()

@@ -30,9 +30,9 @@ public abstract class CheckpointTest : IAsyncLifetime
     private protected SiloInProcess _silo = null!;
     private long _lastSession = 100;
 
-    public Task InitializeAsync() => StartAsync(null);
+    public ValueTask InitializeAsync() => StartAsync(null);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

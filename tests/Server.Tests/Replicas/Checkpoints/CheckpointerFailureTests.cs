@@ -22,13 +22,13 @@ public sealed class CheckpointerFailureTests : IAsyncLifetime
     private SiloInProcess _silo = null!;
     private FailingCheckpoint _checkpoint = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path);
         _checkpoint = new FailingCheckpoint(_silo.Checkpoint);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _stopping.Dispose();

@@ -18,7 +18,7 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
 
     public IsolationDetectorTests() => _permission = new ServingPermission(TimeSpan.FromSeconds(2), _time);
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _permission.LogResponded(_permission.Now);
         _permission.SetLeaseEnd(_lease.EndOfService(_permission.Now));
@@ -27,7 +27,7 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
         return SendHeartbeatAsync(0);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

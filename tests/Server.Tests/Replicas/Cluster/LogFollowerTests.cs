@@ -18,9 +18,9 @@ public sealed class LogFollowerTests : IAsyncLifetime
 
     public LogFollowerTests() => _silo = new WriterInProcess(_log, time: _time);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _silo.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _silo.DisposeAsync();
 
     [Theory]
     [InlineData(false, 2000, 8000, 100)]

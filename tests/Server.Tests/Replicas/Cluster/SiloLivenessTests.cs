@@ -44,9 +44,9 @@ public sealed class SiloLivenessTests : IAsyncLifetime
         Open(1, Many, _other);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         await Wait.ForAsync(_running);

@@ -21,9 +21,9 @@ public abstract class HistoryTest : IAsyncLifetime
     /// <summary>Smaller than most searches, which must succeed nevertheless.</summary>
     private protected LogReadRoom Room { get; } = new(static () => 8 << 20);
 
-    public async Task InitializeAsync() => Silo = await SiloInProcess.StartAsync(_folder.Path);
+    public async ValueTask InitializeAsync() => Silo = await SiloInProcess.StartAsync(_folder.Path);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Silo.DisposeAsync();
         _folder.Dispose();

@@ -27,7 +27,7 @@ public sealed class SessionCallsTests : IAsyncLifetime
     private SessionCalls _calls = null!;
     private SessionTicket _opened = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings { WrapLog = log => new LogWithAppendLock(log, _turn) });
         var limits = new SessionLimits(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40));
@@ -41,7 +41,7 @@ public sealed class SessionCallsTests : IAsyncLifetime
         _readiness.Grains = FactoryProxy.Of<Orleans.IGrainFactory>(_ => _grain);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _grain.Release();
         await _silo.DisposeAsync();

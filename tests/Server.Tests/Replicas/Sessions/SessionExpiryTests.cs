@@ -19,7 +19,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
     private FaultyLog _log = null!;
     private SiloInProcess _silo = null!;
 
-    public async Task InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings
+    public async ValueTask InitializeAsync() => _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings
     {
         TickTime = TimeSpan.FromMilliseconds(100),
         MinTimeout = TimeSpan.FromMilliseconds(100),
@@ -27,7 +27,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         WrapLog = log => _log = new FaultyLog(log),
     });
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -26,9 +26,9 @@ public sealed class SweeperTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private SiloInProcess _silo = null!;
 
-    public Task InitializeAsync() => StartAsync();
+    public ValueTask InitializeAsync() => StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _silo.DisposeAsync();
         _folder.Dispose();

@@ -15,14 +15,14 @@ public sealed class BackPressureTests : IAsyncLifetime
     private readonly FaultyLog _log = new(new MemoryLog());
     private WriterInProcess _writer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _writer = WriterInProcess.Start(_log);
         await _writer.WriteAsync(Writes.Create("/a"));
         await NothingIsInFlightAsync();
     }
 
-    public async Task DisposeAsync() => await _writer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _writer.DisposeAsync();
 
     [Fact]
     public async Task Pipeline_limits_requests_in_flight()

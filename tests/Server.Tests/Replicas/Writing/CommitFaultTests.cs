@@ -15,7 +15,7 @@ public sealed class CommitFaultTests : IAsyncLifetime
     private FaultyLog _log = null!;
     private WriterInProcess _writer = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         string path = _folder.Combine("log.db");
         SqliteLog.Create(path, Guid.NewGuid());
@@ -25,7 +25,7 @@ public sealed class CommitFaultTests : IAsyncLifetime
         await _writer.WriteAsync(Writes.Create("/a"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _log.Default = AppendFault.None;
         await _writer.DisposeAsync();

@@ -16,7 +16,7 @@ public sealed class EqualWritesTests : IAsyncLifetime
     private readonly List<ILog> _logs = [];
     private readonly List<WriterInProcess> _silos = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var time = new ManualTimeProvider();
         SqliteLog.Create(_folder.Combine("log.db"), Guid.NewGuid());
@@ -30,7 +30,7 @@ public sealed class EqualWritesTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var silo in _silos)
             await silo.DisposeAsync();

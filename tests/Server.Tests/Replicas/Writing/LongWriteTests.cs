@@ -23,13 +23,13 @@ public sealed class LongWriteTests : IAsyncLifetime
     private readonly FaultyLog _log = new(new MemoryLog());
     private WriterInProcess _writer = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _writer = WriterInProcess.Start(_log);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _writer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _writer.DisposeAsync();
 
     [Fact]
     public async Task Readers_enter_while_long_multi_is_applied()

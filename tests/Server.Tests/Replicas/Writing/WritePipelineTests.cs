@@ -9,13 +9,13 @@ public sealed class WritePipelineTests : IAsyncLifetime
     private readonly FaultyLog _log = new(new MemoryLog());
     private WriterInProcess _writer = null!;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _writer = WriterInProcess.Start(_log);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _writer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _writer.DisposeAsync();
 
     [Fact]
     public async Task Writes_complete_in_order_with_their_zxids()
