@@ -15,7 +15,7 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public ValueTask DisposeAsync() => Task.WhenAll(_clients.Select(static one => one.Client.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(static one => one.Client.DisposeAsync().AsTask()));
 
     [Theory]
     [ClusteredModes]

@@ -13,7 +13,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public ValueTask DisposeAsync() => Task.WhenAll(_clusters.Values.Where(static start => start.IsCompletedSuccessfully)
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_clusters.Values.Where(static start => start.IsCompletedSuccessfully)
         .Select(static start => start.Result.DisposeAsync().AsTask()));
 }
 

@@ -153,11 +153,11 @@ public sealed class HostingTests
 
     public static TheoryData<Action<LocalOrleansOptions>> InvalidOptions() =>
     [
-        static options => options.ResponseTimeout = TimeSpan.Zero,
-        static options => options.ResponseTimeout = Timeout.InfiniteTimeSpan,
-        static options => options.CollectionAge = TimeSpan.Zero,
-        static options => options.CollectionQuantum = TimeSpan.FromDays(30),
-        static options => options.MinimumReminderPeriod = TimeSpan.Zero,
-        static options => options.MaxEnqueuedRequestsHardLimit = 0,
+        new(static options => options.ResponseTimeout = TimeSpan.Zero),
+        new(static options => options.ResponseTimeout = Timeout.InfiniteTimeSpan),
+        new(static options => options.CollectionAge = TimeSpan.Zero),
+        new(static options => options.CollectionQuantum = TimeSpan.FromDays(30)),
+        new(static options => options.MinimumReminderPeriod = TimeSpan.Zero),
+        new(static options => options.MaxEnqueuedRequestsHardLimit = 0),
     ];
 }

@@ -21,11 +21,13 @@ internal static class Seeds
         Assert.Fail($"{failure}\n\nThe last steps:\n{string.Join('\n', trace.TakeLast(MaxTraceLines))}\n\n{command}");
 
     /// <summary>Expects that the failure of at least one run begins with a text.</summary>
+    /// <remarks>A test whose search is long names the seed that it has printed. That seed is tried first. After a change of the
+    /// simulation, the search finds another one.</remarks>
     /// <returns>The first such seed, and its failure.</returns>
-    public static string Find(string finding, int maxSeed, Func<int, string?> play)
+    public static string Find(string finding, int maxSeed, Func<int, string?> play, int knownSeed = 1)
     {
         var others = new SortedSet<string>(StringComparer.Ordinal);
-        for (int seed = 1; seed <= maxSeed; seed++)
+        foreach (int seed in Enumerable.Range(1, maxSeed).Prepend(knownSeed).Distinct())
         {
             if (play(seed) is not { } failure)
                 continue;

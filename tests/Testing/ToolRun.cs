@@ -18,12 +18,13 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
 
     public string Text => Encoding.UTF8.GetString(Bytes);
 
-    /// <summary>Runs <c>coordination</c> with its streams redirected.</summary>
-    public static Task<ToolRun> RunAsync(string servers, params string[] arguments) =>
-        RunAsync(BuiltProgram.StartInfo("src/Tool", "coordination"), servers, [], DefaultTimeout, arguments);
+    /// <summary>Runs <c>coordination</c> with its streams redirected, if possible as a <see cref="LoadedTool"/>.</summary>
+    public static Task<ToolRun> RunAsync(string servers, params string[] arguments) => RunWithInputAsync(servers, [], arguments);
 
-    public static Task<ToolRun> RunWithInputAsync(string servers, byte[] input, params string[] arguments) =>
-        RunAsync(BuiltProgram.StartInfo("src/Tool", "coordination"), servers, input, DefaultTimeout, arguments);
+    /// <inheritdoc cref="RunAsync(string, string[])"/>
+    public static async Task<ToolRun> RunWithInputAsync(string servers, byte[] input, params string[] arguments) =>
+        await LoadedTool.TryRunAsync(StartInfo(servers).Environment, input, arguments)
+        ?? await RunAsync(BuiltProgram.StartInfo("src/Tool", "coordination"), servers, input, DefaultTimeout, arguments);
 
     /// <summary>Runs <c>coordination</c> in a mount namespace, with a file /etc/hosts that gives a name some addresses.</summary>
     public static async Task<ToolRun> RunWithNameAsync(string name, string[] addresses, string servers, params string[] arguments)

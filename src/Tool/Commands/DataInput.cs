@@ -45,11 +45,11 @@ internal sealed class DataInput
             // Without its value, which can be a password.
             throw new ToolException(ExitCode.Usage, $"there is no option '{data.Split('=')[0]}'; if it is data, put -- before it");
         }
-        if (data == StandardInput && !isLiteral && Console.IsInputRedirected)
+        if (data == StandardInput && !isLiteral && ToolHost.Current.IsInputRedirected)
             Messages.Warning("the data is the character '-'. '--file -' reads standard input; '-- -' avoids this warning");
         if (file is null)
             return data is null ? null : Encoding.UTF8.GetBytes(data);
-        byte[] bytes = file == StandardInput && !Console.IsInputRedirected
+        byte[] bytes = file == StandardInput && !ToolHost.Current.IsInputRedirected
             ? await ReadTerminalAsync(cancellationToken)
             // Reading from a pipe cannot be cancelled.
             : await Task.Run(() => Read(file, maxLength), CancellationToken.None).WaitAsync(cancellationToken);
@@ -59,7 +59,7 @@ internal sealed class DataInput
 
     private static byte[] Read(string file, int maxLength)
     {
-        using var input = file == StandardInput ? Console.OpenStandardInput() : LocalFiles.OpenRead(file);
+        using var input = file == StandardInput ? ToolHost.Current.OpenStandardInput() : LocalFiles.OpenRead(file);
         using var data = new MemoryStream();
         byte[] buffer = new byte[BufferSize];
         while (data.Length <= maxLength && input.Read(buffer) is > 0 and var count)

@@ -42,7 +42,7 @@ internal static class RemoveCommand
 
     private static async Task RemoveTreeAsync(CommandScope scope, string path, bool isConfirmed, int version)
     {
-        if (!isConfirmed && Console.IsInputRedirected)
+        if (!isConfirmed && ToolHost.Current.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "rm -r asks for a confirmation, which needs a terminal; use --yes");
         var client = await scope.ConnectAsync();
         var removal = new TreeRemoval(client, path, version);

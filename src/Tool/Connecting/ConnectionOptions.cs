@@ -130,7 +130,7 @@ internal static class ConnectionOptions
 
     /// <summary>An environment variable; null if it is missing or empty.</summary>
     internal static string? Variable(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+        ToolHost.Current.ReadVariable(name) is { Length: > 0 } value ? value : null;
 
     private static string ConnectionString(ParseResult arguments)
     {

@@ -9,7 +9,7 @@ internal static class Confirmation
     /// <exception cref="ToolException">The answer is no.</exception>
     public static async Task AskAsync(string question, CancellationToken cancellationToken)
     {
-        Console.Error.Write($"{Printable.Line(question)} [y/N] ");
+        ToolHost.Current.Error.Write($"{Printable.Line(question)} [y/N] ");
         string? answer = await TerminalInput.ReadLineAsync(cancellationToken);
         if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
             throw new ToolException(ExitCode.Failure, "nothing was changed");

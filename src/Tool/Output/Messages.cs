@@ -12,10 +12,10 @@ internal static class Messages
     /// <summary>Writes an error over the ^C of the terminal.</summary>
     public static void AfterInterruption(string message)
     {
-        if (!Console.IsErrorRedirected)
-            Console.Error.Write('\r');
+        if (!ToolHost.Current.IsErrorRedirected)
+            ToolHost.Current.Error.Write('\r');
         Error(message);
     }
 
-    public static void Hint(string message) => Console.Error.WriteLine(Printable.Lines(message));
+    public static void Hint(string message) => ToolHost.Current.Error.WriteLine(Printable.Lines(message));
 }

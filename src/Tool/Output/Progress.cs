@@ -9,7 +9,7 @@ internal sealed class Progress(string unit) : IDisposable
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
-    private readonly bool _isEnabled = !Console.IsErrorRedirected;
+    private readonly bool _isEnabled = !ToolHost.Current.IsErrorRedirected;
     private readonly long _started = Stopwatch.GetTimestamp();
     private TimeSpan _next = s_delay;
     private int _length;
@@ -24,13 +24,13 @@ internal sealed class Progress(string unit) : IDisposable
         _next = elapsed + s_interval;
         string text = string.Create(CultureInfo.InvariantCulture, $"{Count:N0} {unit}{remark}");
         _length = Math.Max(_length, text.Length);
-        Console.Error.Write('\r' + text.PadRight(_length));
+        ToolHost.Current.Error.Write('\r' + text.PadRight(_length));
     }
 
     /// <summary>Removes the display.</summary>
     public void Dispose()
     {
         if (_length > 0)
-            Console.Error.Write('\r' + new string(' ', _length) + '\r');
+            ToolHost.Current.Error.Write('\r' + new string(' ', _length) + '\r');
     }
 }

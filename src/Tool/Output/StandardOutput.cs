@@ -13,7 +13,7 @@ internal static class StandardOutput
     private const int ClosingPipeOfWindows = unchecked((int)0x800700E8);
     private const int DisconnectedPipeOfWindows = unchecked((int)0x800700E9);
 
-    public static bool IsTerminal => !Console.IsOutputRedirected;
+    public static bool IsTerminal => !ToolHost.Current.IsOutputRedirected;
 
     /// <summary>Opens it for text in UTF-8.</summary>
     public static StreamWriter OpenText() =>
@@ -21,6 +21,8 @@ internal static class StandardOutput
 
     public static Stream OpenBytes()
     {
+        if (ToolHost.Current.Output is { } replacement)
+            return replacement;
         nint handle = OperatingSystem.IsWindows() ? WindowsConsole.OutputHandle : Descriptor;
         if (IsTerminal)
             return OperatingSystem.IsWindows() ? new WindowsConsole(handle) : Console.OpenStandardOutput();

@@ -5,7 +5,7 @@ internal sealed class WaitNotice(string message) : IDisposable
 {
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(1);
 
-    private readonly Timer? _timer = Console.IsErrorRedirected
+    private readonly Timer? _timer = ToolHost.Current.IsErrorRedirected
         ? null : new Timer(_ => Messages.Hint(message), null, s_delay, Timeout.InfiniteTimeSpan);
 
     public void Dispose() => _timer?.Dispose();

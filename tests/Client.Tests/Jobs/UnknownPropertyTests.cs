@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 
 namespace Coordination.Client.Tests.Jobs;

@@ -141,7 +141,7 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         // A put that is rejected takes no room from the others.
         var tooMany = queue.PutAllAsync(new ReadOnlyMemory<byte>[6], client.BeginTransaction()).AsTask();
         var errors = await Task.WhenAll(
-            Enumerable.Range(0, 50).Select(_ => Record.ExceptionAsync(() => queue.PutAsync(new byte[1]).AsTask())));
+            Enumerable.Range(0, 50).Select(_ => Record.ExceptionAsync(() => queue.PutAsync(new byte[1]).AsTask()).AsTask()));
         await Assert.ThrowsAsync<QueueFullException>(() => tooMany);
         Assert.Equal(5, errors.Count(static error => error is null));
         Assert.Equal(45, errors.OfType<QueueFullException>().Count());

@@ -46,7 +46,8 @@ public sealed class GatewaySharingTests
         Assert.Equal((2, 2), (top.AsSpan().Count("\"::1\""), top.AsSpan().Count("\"127.0.0.1\"")));
 
         await RunAsync("restrict", "::1", "--rate", "5", "--for", "1h");
-        var failures = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => Record.ExceptionAsync(() => root.GetAsync())));
+        var failures = await Task.WhenAll(
+            Enumerable.Range(0, 200).Select(_ => Record.ExceptionAsync(() => root.GetAsync()).AsTask()));
         Assert.InRange(failures.Count(static failure => failure is null), 5, 100);
         Assert.All(
             failures.OfType<Exception>(), static one => Assert.Equal(ErrorCode.ThrottledOperation, ((ZnodeException)one).Code));

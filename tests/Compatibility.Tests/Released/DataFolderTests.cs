@@ -9,7 +9,7 @@ public sealed class DataFolderTests() : ReleasedDataTests("folder.json.gz")
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path, ReadyWithin = MaxStart };
 
-    public override ValueTask InitializeAsync() => ReleasedContents.ExtractAsync("folder.tgz", _folder);
+    public override async ValueTask InitializeAsync() => await ReleasedContents.ExtractAsync("folder.tgz", _folder);
 
     public override ValueTask DisposeAsync()
     {

@@ -8,7 +8,7 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path };
 
-    public override ValueTask InitializeAsync() => ReleasedContents.ExtractAsync($"{release}/{name}.tgz", _folder);
+    public override async ValueTask InitializeAsync() => await ReleasedContents.ExtractAsync($"{release}/{name}.tgz", _folder);
 
     public override ValueTask DisposeAsync()
     {

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Coordination.Deployment.Tests.Kubernetes;
 
 namespace Coordination.Deployment.Tests.Newcomer;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Coordination.Deployment.Tests.Kubernetes;
 
 namespace Coordination.Deployment.Tests.Newcomer;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Reflection.PortableExecutable;
 using System.Runtime.InteropServices;
-using Coordination.Deployment.Tests.Kubernetes;
 
 namespace Coordination.Deployment.Tests.Packages;
 

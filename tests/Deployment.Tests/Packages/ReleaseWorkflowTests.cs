@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Coordination.Deployment.Tests.Kubernetes;
 
 namespace Coordination.Deployment.Tests.Packages;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using Coordination.Client;
-using Coordination.Deployment.Tests.Kubernetes;
 using Coordination.Deployment.Tests.Packages;
 using static Coordination.Deployment.Tests.Platforms.PackedTool;
 

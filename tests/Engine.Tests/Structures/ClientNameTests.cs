@@ -12,7 +12,7 @@ public sealed class ClientNameTests
 
     [Fact]
     public void Default_names_application_machine_and_process() =>
-        Assert.Equal($"testhost@{Environment.MachineName}:{Environment.ProcessId}", ClientNames.Default);
+        Assert.Equal($"Coordination.Engine.Tests@{Environment.MachineName}:{Environment.ProcessId}", ClientNames.Default);
 
     [Fact]
     public void Name_has_the_documented_encoding_in_an_origin() =>

@@ -43,7 +43,7 @@ public sealed class EnsembleTests(EnsembleTests.Servers servers, ITestOutputHelp
             Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", "--advertised-client-address", "127.0.0.1"],
         });
 
-        public ValueTask InitializeAsync() => Ensemble.StartAllAsync();
+        public async ValueTask InitializeAsync() => await Ensemble.StartAllAsync();
 
         public ValueTask DisposeAsync() => Ensemble.DisposeAsync();
     }

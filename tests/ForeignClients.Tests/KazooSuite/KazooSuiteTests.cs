@@ -78,7 +78,7 @@ public sealed class KazooSuiteTests(SuiteCluster.Standalone server, ITestOutputH
     internal static IEnumerable<string> ListModules()
     {
         var method = typeof(KazooSuiteTests).GetMethod(nameof(Module_passes))!;
-        return method.GetCustomAttributes<InlineDataAttribute>().Select(data => (string)data.GetData(method).Single()[0]);
+        return method.GetCustomAttributes<InlineDataAttribute>().Select(static data => (string)data.Data[0]!);
     }
 
     private static void Configure(ProcessStartInfo startInfo, SuiteCluster server)

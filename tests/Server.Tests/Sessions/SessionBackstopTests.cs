@@ -34,7 +34,7 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
 
     public static TheoryData<Stage> Stages => [.. Enum.GetValues<Stage>()];
 
-    public ValueTask InitializeAsync() => StartAsync(adopts: true);
+    public async ValueTask InitializeAsync() => await StartAsync(adopts: true);
 
     public async ValueTask DisposeAsync()
     {

@@ -20,7 +20,7 @@ public sealed class SessionGrainTests : IAsyncLifetime
 
     private ISessionGrain Session => _silo.Session(Id);
 
-    public ValueTask InitializeAsync() => StartAsync();
+    public async ValueTask InitializeAsync() => await StartAsync();
 
     public async ValueTask DisposeAsync()
     {

@@ -303,7 +303,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         var listeners = Enumerable.Range(0, 140).Select(static _ => new ZnodeListener()).ToList();
 
         var failures = await Task.WhenAll(listeners.Select(
-            listener => Record.ExceptionAsync(() => Watched.SubscribeAsync(Refer(listener), ticket))));
+            listener => Record.ExceptionAsync(() => Watched.SubscribeAsync(Refer(listener), ticket)).AsTask()));
 
         Assert.InRange(failures.Count(static failure => failure is null), 120, 130);
         Assert.All(failures.OfType<Exception>(), static failure => Assert.Equal(

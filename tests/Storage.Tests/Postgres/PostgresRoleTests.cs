@@ -21,7 +21,8 @@ public sealed class PostgresRoleTests(PostgresFixture fixture) : IAsyncLifetime
     private string Address => ConnectionStringCheck.ExpectValid(
         $"postgresql://{_name}:a%2Fb%3B%40@127.0.0.1:{fixture.Server.Port}/postgres?sslmode=disable");
 
-    public ValueTask InitializeAsync() => RunAsync("CREATE ROLE NAME LOGIN PASSWORD 'a/b;@'; CREATE SCHEMA NAME AUTHORIZATION NAME");
+    public async ValueTask InitializeAsync() =>
+        await RunAsync("CREATE ROLE NAME LOGIN PASSWORD 'a/b;@'; CREATE SCHEMA NAME AUTHORIZATION NAME");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

@@ -21,8 +21,8 @@ public sealed class PostgresTenantTests(PostgresFixture fixture) : IAsyncLifetim
 
     private string Login => $"{fixture.Server.ConnectionString};Username={_role}";
 
-    public ValueTask InitializeAsync() =>
-        QueryAsync(_administrator, $"CREATE ROLE {_role} LOGIN PASSWORD 'old'; GRANT CREATE ON DATABASE postgres TO {_role}");
+    public async ValueTask InitializeAsync() =>
+        await QueryAsync(_administrator, $"CREATE ROLE {_role} LOGIN PASSWORD 'old'; GRANT CREATE ON DATABASE postgres TO {_role}");
 
     public async ValueTask DisposeAsync() => await _administrator.DisposeAsync();
 

@@ -30,7 +30,7 @@ public sealed class ValueDamageTests : ValueLogTest
         string before = TempFolder.ContentOf(Root);
         var failure = await Record.ExceptionAsync(() => ReopenAsync(ValueFileOptions.Off));
         Assert.Equal(stopsStart, failure is not null);
-        AssertDamage(ofFirstRow.Message, failure ?? Record.Exception(() => Folder.MoveValuesBack()));
+        AssertDamage(ofFirstRow!.Message, failure ?? Record.Exception(() => Folder.MoveValuesBack()));
         await CloseAsync();
         Assert.Equal(before, TempFolder.ContentOf(Root));
     }
@@ -111,9 +111,9 @@ public sealed class ValueDamageTests : ValueLogTest
         string file = Files[0];
         File.Move(file, PathOf("kept"));
         File.CreateSymbolicLink(file, file);
-        Assert.True(DiskDamage.IsReadError(Record.Exception(() => AssertRows())));
-        Assert.True(DiskDamage.IsReadError(await Record.ExceptionAsync(() => ReopenAsync(AllRows))));
-        Assert.True(DiskDamage.IsReadError(Record.Exception(() => StoredFolder.Open(Root, default))));
+        Assert.True(DiskDamage.IsReadError(Record.Exception(() => AssertRows())!));
+        Assert.True(DiskDamage.IsReadError((await Record.ExceptionAsync(() => ReopenAsync(AllRows)))!));
+        Assert.True(DiskDamage.IsReadError(Record.Exception(() => StoredFolder.Open(Root, default))!));
         File.Move(PathOf("kept"), file, overwrite: true);
         await ReopenAsync(AllRows);
         AssertRows();

@@ -29,7 +29,7 @@ public abstract class ValueLogTest : IAsyncLifetime
 
     private protected long References => Query("SELECT count(*) FROM log WHERE length(body) = 0");
 
-    public ValueTask InitializeAsync() => ReopenAsync(AllRows);
+    public async ValueTask InitializeAsync() => await ReopenAsync(AllRows);
 
     public async ValueTask DisposeAsync()
     {

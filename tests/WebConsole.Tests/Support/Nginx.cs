@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Coordination.WebConsole.Tests.Support;
@@ -7,8 +6,7 @@ namespace Coordination.WebConsole.Tests.Support;
 public sealed class Nginx : IAsyncDisposable
 {
     private readonly TemporaryDirectory _folder = new();
-    private readonly ProcessOutput _output = new();
-    private readonly Process _process = new();
+    private ChildProcess? _process;
 
     private Nginx()
     {
@@ -35,13 +33,12 @@ public sealed class Nginx : IAsyncDisposable
     private static async Task<Nginx> StartAsync(Func<Nginx, string> configure)
     {
         var nginx = new Nginx();
-        nginx.Launch(configure(nginx));
         try
         {
+            var process = nginx._process = nginx.Launch(configure(nginx));
             // nginx writes the file after it has opened its port.
-            await Wait.UntilAsync(
-                () => File.Exists(nginx._folder.Combine("nginx.pid")) || nginx._process.HasExited, () => nginx._output.All);
-            Assert.False(nginx._process.HasExited, nginx._output.All);
+            await Wait.UntilAsync(() => File.Exists(nginx._folder.Combine("nginx.pid")) || process.HasExited, () => process.Output);
+            Assert.False(process.HasExited, process.Output);
             return nginx;
         }
         catch
@@ -53,9 +50,7 @@ public sealed class Nginx : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await Wait.ForAsync(_process.WaitForExitAsync());
-        _process.Dispose();
+        await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
         _folder.Dispose();
     }
 
@@ -73,23 +68,9 @@ public sealed class Nginx : IAsyncDisposable
         }
         """;
 
-    private void Launch(string configuration)
+    private ChildProcess Launch(string configuration)
     {
         File.WriteAllText(_folder.Combine("nginx.conf"), configuration);
-        _process.StartInfo = new ProcessStartInfo("nginx", ["-p", _folder.Path, "-e", "stderr", "-c", "nginx.conf"])
-        {
-            RedirectStandardError = true,
-        };
-        _output.Capture(_process);
-        try
-        {
-            _process.Start();
-        }
-        catch (Win32Exception e)
-        {
-            _folder.Dispose();
-            throw new MissingProgramException("nginx", "nginx", e);
-        }
-        _process.BeginErrorReadLine();
+        return new ChildProcess(new ProcessStartInfo("nginx", ["-p", _folder.Path, "-e", "stderr", "-c", "nginx.conf"]), "nginx");
     }
 }

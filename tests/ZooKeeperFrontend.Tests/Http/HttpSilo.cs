@@ -17,8 +17,8 @@ public sealed class HttpSilo : RunningSilo
     public HttpClient Http { get; }
 
     // Apache ZooKeeper, which can replace the silo, has no such pages.
-    public override ValueTask InitializeAsync() =>
-        SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
+    protected override Task StartAsync() =>
+        SiloExecutable.StandIn is null ? base.StartAsync() : Task.CompletedTask;
 }
 
 /// <summary>Test classes that share the silo. They run one after the other, and use different paths.</summary>

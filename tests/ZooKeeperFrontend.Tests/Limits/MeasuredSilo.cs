@@ -22,8 +22,8 @@ public sealed class MeasuredSilo : RunningSilo
         _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = Soon };
 
     // Apache ZooKeeper, which can replace the silo, has no such metric.
-    public override ValueTask InitializeAsync() =>
-        SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
+    protected override Task StartAsync() =>
+        SiloExecutable.StandIn is null ? base.StartAsync() : Task.CompletedTask;
 
     /// <summary>Reads the memory of the process, in bytes.</summary>
     public async Task<long> ReadMemoryAsync()

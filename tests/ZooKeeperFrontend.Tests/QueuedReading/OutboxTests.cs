@@ -39,7 +39,7 @@ public sealed class OutboxTests : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _slices.Dispose();
-        return _pipe.Reader.CompleteAsync().AsTask();
+        return _pipe.Reader.CompleteAsync();
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class PrincipalMappingTests
     [InlineData(@"admin\@THERE@HERE")]
     [InlineData("admin")]
     public void Principal_of_another_form_has_no_id(string principal) =>
-        Assert.Contains("does not have the form", Record.Exception(() => Mapping("DEFAULT").IdOf(principal)).Message);
+        Assert.Contains("does not have the form", Record.Exception(() => Mapping("DEFAULT").IdOf(principal))?.Message);
 
     [Theory]
     [InlineData("RULE:[1:$1]s/a/b//L", "expected DEFAULT or RULE:[N:FORMAT](FILTER)s/FROM/TO/g at /L")]

@@ -19,7 +19,9 @@ internal sealed class BackupInput : IDisposable
 
     public static async Task<BackupInput> OpenAsync(string name, CancellationToken cancellationToken)
     {
-        var stream = name == StandardInput ? Console.OpenStandardInput() : new FileStream(name, FileMode.Open, FileAccess.Read);
+        var stream = name == StandardInput
+            ? ToolHost.Current.OpenStandardInput()
+            : new FileStream(name, FileMode.Open, FileAccess.Read);
         try
         {
             string shown = name == StandardInput ? "standard input" : name;

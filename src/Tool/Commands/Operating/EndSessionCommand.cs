@@ -42,7 +42,7 @@ internal static class EndSessionCommand
 
     private static async Task RunAsync(CommandScope scope, long session, bool isConfirmed, bool isDryRun)
     {
-        if (!isConfirmed && !isDryRun && Console.IsInputRedirected)
+        if (!isConfirmed && !isDryRun && ToolHost.Current.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "end-session asks for a confirmation, which needs a terminal; use --yes");
         // A session can hold znodes outside the root of the connection string.
         var client = await scope.ConnectAsAdministratorAsync();
@@ -65,7 +65,7 @@ internal static class EndSessionCommand
     {
         var holdings = await SessionHoldings.ReadAsync(client, session, ephemerals.Paths, scope.CancellationToken);
         using var text = scope.IsJson ? null : StandardOutput.OpenText();
-        var output = text ?? Console.Error;
+        var output = text ?? ToolHost.Current.Error;
         foreach (var holding in holdings)
         {
             string waiting = holding is { IsHeld: true, Waiting: > 0 } ? $" ({holding.Waiting} waiting)" : "";

@@ -51,7 +51,7 @@ internal sealed class UndoCommand
             throw new ToolException(ExitCode.Usage, "undo needs --to, --before or --backup; 'history' shows the times and zxids");
         if (ServerPaths.Contains(path) && !scope.HasRoot)
             throw new ToolException(ExitCode.Usage, $"{path} belongs to the server; 'quota' sets quotas");
-        if (asks && (Console.IsInputRedirected || scope.IsJson || backup == "-"))
+        if (asks && (ToolHost.Current.IsInputRedirected || scope.IsJson || backup == "-"))
         {
             throw new ToolException(
                 ExitCode.Usage, "undo asks for a confirmation, which needs a terminal and text output; use --yes or --dry-run");

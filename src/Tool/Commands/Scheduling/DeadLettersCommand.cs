@@ -99,7 +99,7 @@ internal sealed class DeadLettersCommand
         var command = await DeadLetterCommand.PlanAsync(letters, names, deletes, token);
         if (deletes && command.IsForAll && !scope.Arguments.GetValue(_yes))
         {
-            if (Console.IsInputRedirected)
+            if (ToolHost.Current.IsInputRedirected)
                 throw new ToolException(ExitCode.Usage, $"without a terminal, --delete {All} needs --yes");
             await Confirmation.AskAsync($"Delete {command.Names.Count} dead letters of {letters.QueuePath}?", token);
         }

@@ -111,7 +111,8 @@ internal static class JobCommands
     private static async Task ConfirmFillAsync(CommandScope scope, LargeFill fill)
     {
         Messages.Warning($"the range has {(fill.IsMinimum ? "at least " : "")}{fill.Ticks} ticks");
-        bool isScript = scope.IsJson || Console.IsInputRedirected || Console.IsOutputRedirected || Console.IsErrorRedirected;
+        bool isScript = scope.IsJson
+            || ToolHost.Current is not { IsInputRedirected: false, IsOutputRedirected: false, IsErrorRedirected: false };
         if (!isScript && !scope.Arguments.GetValue(s_isConfirmed))
             await Confirmation.AskAsync("Run all of them?", scope.CancellationToken);
     }

@@ -32,16 +32,22 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         using var records = new TemporaryDirectory();
         var trace = new DiskTrace(folder, records.Path);
         var start = BuiltProgram.StartInfo(typeof(FolderScript).Assembly.Location);
-        Array.ForEach([folder, records.Path, $"{isMember}", $"{hasValueFiles}", $"{seed}"], start.ArgumentList.Add);
+        Array.ForEach(
+            [nameof(FolderScript), folder, records.Path, $"{isMember}", $"{hasValueFiles}", $"{seed}"], start.ArgumentList.Add);
         foreach (var (name, value) in trace.Environment)
             start.Environment[name] = value;
         await ClientProgram.RunAsync(start, "dotnet-sdk-11.0", Wait.Timeout);
         return trace.Take();
     }
 
-    public static Task Main(string[] arguments) => arguments is [var folder, var records, var member, var values, var seed]
-        ? new FolderScript(folder, new(folder, records), bool.Parse(member), bool.Parse(values), new(int.Parse(seed))).RunAsync()
-        : throw new ArgumentException("usage: FOLDER RECORDS IS-MEMBER HAS-VALUE-FILES SEED. Run the tests with 'dotnet test'");
+    public static async Task<int> Main(string[] arguments)
+    {
+        if (arguments is not [nameof(FolderScript), var folder, var records, var member, var values, var seed])
+            return await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(arguments);
+        await new FolderScript(folder, new(folder, records), bool.Parse(member), bool.Parse(values), new(int.Parse(seed)))
+            .RunAsync();
+        return 0;
+    }
 
     private async Task RunAsync()
     {

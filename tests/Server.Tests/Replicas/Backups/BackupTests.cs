@@ -28,7 +28,7 @@ public sealed class BackupTests : IAsyncLifetime
     private SiloInProcess _silo = null!;
     private long _lastSession = 100;
 
-    public ValueTask InitializeAsync() => StartAsync(null);
+    public async ValueTask InitializeAsync() => await StartAsync(null);
 
     public async ValueTask DisposeAsync()
     {

@@ -18,7 +18,7 @@ public sealed class ChainTests : IAsyncLifetime
     private readonly List<string> _losses = [], _warnings = [];
 
     // A backup, and two change files.
-    public ValueTask InitializeAsync() => _service.SaveAsync("/a", "/b", "/c");
+    public async ValueTask InitializeAsync() => await _service.SaveAsync("/a", "/b", "/c");
 
     public async ValueTask DisposeAsync() => await _service.DisposeAsync();
 

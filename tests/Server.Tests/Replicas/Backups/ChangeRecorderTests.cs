@@ -11,7 +11,7 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
 
     private ChangeRecorder Recorder => _service.Recorder;
 
-    public ValueTask InitializeAsync() => _service.SaveAsync("/a", "/b");
+    public async ValueTask InitializeAsync() => await _service.SaveAsync("/a", "/b");
 
     public async ValueTask DisposeAsync() => await _service.DisposeAsync();
 

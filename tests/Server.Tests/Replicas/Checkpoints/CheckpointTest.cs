@@ -30,7 +30,7 @@ public abstract class CheckpointTest : IAsyncLifetime
     private protected SiloInProcess _silo = null!;
     private long _lastSession = 100;
 
-    public ValueTask InitializeAsync() => StartAsync(null);
+    public async ValueTask InitializeAsync() => await StartAsync(null);
 
     public async ValueTask DisposeAsync()
     {

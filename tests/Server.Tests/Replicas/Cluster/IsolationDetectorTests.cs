@@ -18,13 +18,13 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
 
     public IsolationDetectorTests() => _permission = new ServingPermission(TimeSpan.FromSeconds(2), _time);
 
-    public ValueTask InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _permission.LogResponded(_permission.Now);
         _permission.SetLeaseEnd(_lease.EndOfService(_permission.Now));
         var detector = new IsolationDetector(_permission, _lease, _cluster, _others, _time, new BackgroundTasks(_time));
         _watching = Task.Run(() => detector.RunAsync(_stopping.Token));
-        return SendHeartbeatAsync(0);
+        await SendHeartbeatAsync(0);
     }
 
     public async ValueTask DisposeAsync()

@@ -26,7 +26,7 @@ public sealed class SweeperTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private SiloInProcess _silo = null!;
 
-    public ValueTask InitializeAsync() => StartAsync();
+    public async ValueTask InitializeAsync() => await StartAsync();
 
     public async ValueTask DisposeAsync()
     {

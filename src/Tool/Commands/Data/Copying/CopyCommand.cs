@@ -55,7 +55,7 @@ internal static class MirrorCommand
 
     private static async Task<int> RunAsync(CommandScope scope, CopyArguments arguments, bool isDryRun, bool isConfirmed)
     {
-        if (!isDryRun && !isConfirmed && Console.IsInputRedirected)
+        if (!isDryRun && !isConfirmed && ToolHost.Current.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "mirror asks for a confirmation, which needs a terminal; use --yes");
         var copy = await arguments.ConnectAsync(scope);
         await using var target = copy.Target;

@@ -30,7 +30,7 @@ internal sealed class ImportCommand
         bool isDryRun = scope.Arguments.GetValue(_isDryRun);
         bool withDeletion = scope.Arguments.GetValue(_withDeletion);
         bool asks = withDeletion && !isDryRun && !scope.Arguments.GetValue(_isConfirmed);
-        if (asks && Console.IsInputRedirected)
+        if (asks && ToolHost.Current.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "import --delete asks for a confirmation, which needs a terminal; use --yes");
         using var file = await ZnodeFile.OpenAsync(name, scope);
         var client = await scope.ConnectAsync(isReadOnly: isDryRun);

@@ -81,7 +81,7 @@ internal sealed class ZnodeFile : IDisposable
 
     private static async Task<Stream> OpenStreamAsync(string name, CancellationToken cancellationToken)
     {
-        var file = name == StandardInput ? Console.OpenStandardInput() : LocalFiles.OpenRead(name);
+        var file = name == StandardInput ? ToolHost.Current.OpenStandardInput() : LocalFiles.OpenRead(name);
         if (file.CanSeek)
             return file;
         // A pipe can be read only once.
