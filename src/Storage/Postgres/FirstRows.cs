@@ -12,7 +12,7 @@ internal abstract class FirstRows
     protected static async Task InsertStateAsync(
         NpgsqlConnection connection, LogTail trimmed, CheckpointState state, CancellationToken cancellationToken)
     {
-        await using (var command = new NpgsqlCommand("INSERT INTO log_state VALUES (true, $1, $2, $3, $4, $5, true)", connection))
+        await using (var command = new NpgsqlCommand("INSERT INTO log_state VALUES (true, $1, $2, $3, $4, $5)", connection))
         {
             command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = PostgresSchema.Version });
             command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = Guid.NewGuid() });
