@@ -14,8 +14,8 @@ public sealed class ControlMessageTests
     public void Requests_keep_their_bytes()
     {
         Expect("00001B6C 00000002 2F61 00000001 0000000A", FrameOf(new TopRequest(new TopQuery("/a", TopOrder.Bytes, 10))));
-        Expect("00001B6D 0000000000000017 01 00", FrameOf(new EndSessionRequest(0x17, isDryRun: true)));
-        Expect("00001B6E 00000001 78 00000064 0000003C 00", FrameOf(new RestrictRequest(new("x", 100, 60))));
+        Expect("00001B6D 0000000000000017 01", FrameOf(new EndSessionRequest(0x17, isDryRun: true)));
+        Expect("00001B6E 00000001 78 00000064 0000003C", FrameOf(new RestrictRequest(new("x", 100, 60))));
     }
 
     [Fact]
