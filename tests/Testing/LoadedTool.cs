@@ -47,13 +47,21 @@ internal sealed class LoadedTool : AssemblyLoadContext
     }
 
     protected override Assembly? Load(AssemblyName assemblyName) =>
-        Resolver.ResolveAssemblyToPath(assemblyName) is { } path ? LoadFromAssemblyPath(path) : null;
+        Resolver.ResolveAssemblyToPath(assemblyName) is { } path ? LoadWithoutNativeCode(path) : null;
 
     private static bool CanRun(string[] arguments) => arguments is [var command, ..] && s_commands.Contains(command)
         && !arguments.Any(argument => s_prefixesForProcess.Any(prefix => argument.StartsWith(prefix, StringComparison.Ordinal)));
 
+    // The tool's assemblies contain precompiled generic code. If they are loaded from their paths, .NET 11 also runs that code for
+    // the tests' own copy of the client, where it fails with a NullReferenceException.
+    private Assembly LoadWithoutNativeCode(string path)
+    {
+        using var file = File.OpenRead(path);
+        return LoadFromStream(file);
+    }
+
     private RunCommand FindEntry() =>
-        LoadFromAssemblyPath(_file).GetType("Coordination.Tool.ToolHost")!.GetMethod("RunAsync")!.CreateDelegate<RunCommand>();
+        LoadWithoutNativeCode(_file).GetType("Coordination.Tool.ToolHost")!.GetMethod("RunAsync")!.CreateDelegate<RunCommand>();
 
     // A command can open and close its standard output several times.
     private sealed class LastingStream : MemoryStream

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
@@ -20,12 +21,11 @@ public sealed class UnknownPropertyTests(Servers servers) : ClientTest(servers)
         await job.RunTickAsync(hour.AddHours(-1), static (_, _) => Task.CompletedTask);
         await controller.PauseAsync();
         string[] znodes = [path, $"{path}/control", $"{path}/tick-record"];
-        foreach (string znode in znodes)
-        {
-            var data = await ReadAsync(znode);
-            AddToEachObject(data);
-            await client.SetDataAsync(znode, data.ToJsonString());
-        }
+        // As an instance does, it replaces the read-only children in the transaction that sets the state.
+        var change = client.BeginTransaction().SetData(path, await ExtendAsync(path));
+        foreach (string child in znodes[1..])
+            change.Delete(child).Create(child, await ExtendAsync(child));
+        await change.CommitAsync();
 
         await controller.ResumeAsync();
         Assert.NotNull((await ReadAsync(path))["last"]![Added]);
@@ -37,6 +37,13 @@ public sealed class UnknownPropertyTests(Servers servers) : ClientTest(servers)
         Assert.NotNull((await ReadAsync($"{path}/tick-record"))["policy"]![Added]);
 
         async Task<JsonNode> ReadAsync(string znode) => JsonNode.Parse((await client.GetDataAsync(znode)).Text)!;
+
+        async Task<byte[]> ExtendAsync(string znode)
+        {
+            var data = await ReadAsync(znode);
+            AddToEachObject(data);
+            return JsonSerializer.SerializeToUtf8Bytes(data);
+        }
     }
 
     [Fact]
