@@ -96,6 +96,24 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public async Task Bootstrap_admits_a_released_server_with_a_lower_format_level()
+    {
+        var released = (await ReleasedVersion.LatestAsync()).Silo.With("--format-level", "5");
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        var founder = ensemble.Launch();
+        await founder.KillAsync();
+        ensemble.Launch();
+        var third = ensemble.Launch();
+        await third.KillAsync();
+        third.Version = released;
+
+        await Task.WhenAll(founder.StartAgainAsync(), third.StartAgainAsync());
+
+        await using var client = await ensemble.ConnectAsync(2);
+        Assert.True((await client.CreateAsync("/by-the-released-server", null)).IsOk);
+    }
+
+    [Fact]
     public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes() =>
         output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current));
 

@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Engine;
+using Coordination.Engine.Log;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
@@ -117,8 +118,9 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     }
 
     /// <summary>Returns the highest format level that this server and all responding ones permit.</summary>
-    public int FindCommonFormatLevel() => _responses.Values.Select(static response => response.Report.FormatLevel).OfType<int>()
-        .Append(raft.Options.FormatLevel).Min();
+    /// <remarks>A server of 0.8.0 reports none, and may permit only the lowest. The leader then raises the level later.</remarks>
+    public int FindCommonFormatLevel() => _responses.Values
+        .Select(static response => response.Report.FormatLevel ?? LogFormat.EnsembleLevel).Append(raft.Options.FormatLevel).Min();
 
     // The promises have made this import the only one, so the other voters only need empty folders. The absent ones keep their
     // votes, so a majority must respond. The others get a moment, because an ensemble that includes them has a spare voter.
