@@ -51,7 +51,8 @@ internal sealed class TickRecorder
         bool hasFill = retries.Count > 0 || control.Requests.Any(static request => request.IsRange);
         record = record with
         {
-            Policy = _job.Policy,
+            // An unchanged policy keeps its unknown properties.
+            Policy = _job.Policy.Matches(record.Policy) ? record.Policy : _job.Policy,
             FirstTick = _before.FirstTick ?? (_before.IsNew ? started?.Tick : null),
             Ranges = _ranges.Merge(),
             Retries = retries,
