@@ -56,7 +56,7 @@ public sealed class ConnectionSettingsTests
     [Theory]
     [InlineData("Host=db", "db:5432")]
     [InlineData("Host=db:6432", "db:6432")]
-    [InlineData("Host=a, b:6432;Port=1", "a:1,b:6432")]
+    [InlineData("Host=db1, db2:6432;Port=1", "db1:1,db2:6432")]
     [InlineData("Host=::1,[::2],[::3]:1", "[::1]:5432,[::2]:5432,[::3]:1")]
     [InlineData("Host=/run/postgresql", "/run/postgresql:5432")]
     public async Task Description_has_one_port_for_each_server(string servers, string expected)
