@@ -127,8 +127,6 @@ def start_release(variables: str = "") -> str:
     """Returns the client's certificate."""
     run(f'git archive {RELEASE} | tar -x -C "$SCRATCH"; cd "$SCRATCH"; {variables} docker compose up --build -d --wait')
     tool("create /released kept")
-    schedulers.start_on_host()
-    schedulers.wait_for_ticks("host")
     return read_certificate()
 
 
@@ -151,6 +149,8 @@ def upgrade() -> None:
     expect_failure(manual(START), "certificates")
     expect("COORDINATION_PASSWORD" in run("docker compose logs certificates"), "the failure does not name the variable")
     run(f"{password} {manual(START)}")
+    # Only now, because a client must not be newer than its silos.
+    schedulers.start_on_host()
     schedulers.wait_for_ticks("host")
     expect_equal("kept", tool("get /released"))
     expect_equal(certificate, read_certificate())
@@ -174,6 +174,7 @@ def upgrade_ensemble() -> None:
     certificate = start_release()
     os.environ["COORDINATION_NO_FOUNDING"] = "true"
     follow(START)
+    schedulers.start_on_host()
     expect_equal("kept", tool("get /released"))
     wait_until("the stored list has the names", lambda: tool("get /zookeeper/config").count("-inner:2888") == 3)
     restart_in_new_networks()
