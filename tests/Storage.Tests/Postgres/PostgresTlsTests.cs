@@ -118,20 +118,28 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
         return failure?.Message;
     }
 
-    public sealed class Server : IAsyncLifetime
+    public sealed class Server : SkippableFixture
     {
-        public PostgresServer Database { get; private set; } = null!;
+        private PostgresServer? _database;
+
+        public PostgresServer Database => Started(_database);
 
         public TemporaryDirectory Files { get; } = new();
 
         public string Sockets { get; private set; } = "";
 
-        public async ValueTask InitializeAsync()
+        public override async ValueTask DisposeAsync()
+        {
+            await (_database?.DisposeAsync() ?? ValueTask.CompletedTask);
+            Files.Dispose();
+        }
+
+        protected override async Task StartAsync()
         {
             using var right = new TestAuthority("right");
             using var certificate = right.Sign("CN=localhost");
             WriteFilesOfClients(right, certificate);
-            Database = await PostgresServer.StartForAsync("127.0.0.0/8");
+            _database = await PostgresServer.StartForAsync("127.0.0.0/8");
             Sockets = await Database.QueryAsync("SHOW unix_socket_directories");
             await Database.QueryAsync(
                 "CREATE ROLE anyone LOGIN", "CREATE ROLE plain LOGIN", "CREATE ROLE certified LOGIN",
@@ -150,12 +158,6 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
                 hostssl all scram all scram-sha-256
                 """);
             await Database.SetAsync("ssl_max_protocol_version", "TLSv1.2");
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            await Database.DisposeAsync();
-            Files.Dispose();
         }
 
         private void WriteFilesOfClients(TestAuthority right, X509Certificate2 ofServer)

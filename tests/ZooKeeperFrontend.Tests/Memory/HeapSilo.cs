@@ -52,9 +52,9 @@ public sealed class HeapSilo : RunningSilo
     protected override string InjectedError =>
         @"Cannot (update the checkpoint|trim the log).*checkpoint\.db: .*database or disk is full";
 
-    // Apache ZooKeeper, which can replace the silo, has no such accounts.
     protected override IReadOnlyDictionary<string, string>? Preload => _disk?.Environment;
 
+    // Apache ZooKeeper, which can replace the silo, has no such accounts.
     protected override Task StartAsync() => SiloExecutable.StandIn is null ? base.StartAsync() : Task.CompletedTask;
 
     public override async ValueTask DisposeAsync()
@@ -64,7 +64,7 @@ public sealed class HeapSilo : RunningSilo
         _disk?.Dispose();
     }
 
-    public Task<long> MeasureHeapAsync() => _probe.MeasureAsync();
+    public Task<long> MeasureHeapAsync() => Started(_probe).MeasureAsync();
 
     /// <summary>Reads the sum of the accounts of the tree and of the clients.</summary>
     public Task<long> ReadCountedAsync() =>
@@ -87,12 +87,13 @@ public sealed class HeapSilo : RunningSilo
 
     /// <summary>Reads the failed requests per second that <c>top</c> reports for a subtree.</summary>
     public async Task<double> ReadErrorRateAsync(string path) =>
-        (double)JsonNode.Parse(await _http.GetStringAsync($"/api/v1/top{path}"))!["total"]!["errors"]!;
+        (double)JsonNode.Parse(await Started(_http).GetStringAsync($"/api/v1/top{path}"))!["total"]!["errors"]!;
 
     /// <summary>Reads the sum of the metrics with these names.</summary>
     public async Task<long> ReadMetricsAsync(params string[] names)
     {
-        var lines = (await _http.GetStringAsync("/metrics")).Split('\n').Select(static line => line.Split(' ')).ToList();
+        string metrics = await Started(_http).GetStringAsync("/metrics");
+        var lines = metrics.Split('\n').Select(static line => line.Split(' ')).ToList();
         return names.Sum(name => (long)double.Parse(lines.Single(line => line[0] == name)[1], CultureInfo.InvariantCulture));
     }
 }
