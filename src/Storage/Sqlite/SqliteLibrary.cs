@@ -12,10 +12,10 @@ internal static class SqliteLibrary
     {
         if (_failure.Value is not { } failure)
             return;
-        // The message of the loader is "version `GLIBC_2.33' not found", among those for each path that it has tried.
+        // The message of the loader is "version `GLIBC_2.28' not found", among those for each path that it has tried.
         throw new PlatformNotSupportedException(
             failure.Message.Contains("GLIBC_", StringComparison.Ordinal)
-                ? "SQLite needs glibc 2.34 or later, as in RHEL 9, Debian 12 and Ubuntu 22.04. On this system, use the container "
+                ? "SQLite needs glibc 2.28 or later, as in RHEL 8, Debian 10 and Ubuntu 20.04. On this system, use the container "
                     + "image, or --database"
                 : $"cannot load SQLite: {failure.Message}",
             failure);

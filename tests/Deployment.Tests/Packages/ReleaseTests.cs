@@ -79,9 +79,9 @@ public sealed class ReleaseTests : IDisposable
         }
 
         // To the loader, this is what a system with an older glibc looks like.
-        await UserMachine.RunAsync(Root, "sed -i s/GLIBC_2.34/GLIBC_2.99/ opt/coordination/libe_sqlite3.so");
-        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, [.. serve, "/data/new"]));
-        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, "backup", "-", "--data-dir", "/data/first"));
+        await UserMachine.RunAsync(Root, "sed -i s/GLIBC_2.28/GLIBC_2.99/ opt/coordination/libe_sqlite3.so");
+        Assert.StartsWith("coordination: SQLite needs glibc 2.28", await RunAsync(1, [.. serve, "/data/new"]));
+        Assert.StartsWith("coordination: SQLite needs glibc 2.28", await RunAsync(1, "backup", "-", "--data-dir", "/data/first"));
     }
 
     // The user has no name and no home, as in OpenShift.
