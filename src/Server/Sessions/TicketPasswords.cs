@@ -33,10 +33,8 @@ internal sealed class TicketPasswords(
             return false;
         if (identities is [.., { Scheme: Scheme, Id: var name }])
             return Exists(name);
-        // A login with Kerberos names no password, and a silo cannot know which users of Kerberos exist. A ticket that an
-        // application has stored can lack the name, too, and is valid while its user exists.
-        return acceptsKerberos
-            || identities.All(identity => identity.Scheme != AuthenticationScheme.Sasl || read().Contains(identity.Id));
+        // Only a login with Kerberos names no password, and a silo cannot know which users of Kerberos exist.
+        return acceptsKerberos || identities.All(static identity => identity.Scheme != AuthenticationScheme.Sasl);
     }
 
     public bool Exists(string name)

@@ -13,10 +13,10 @@ public sealed class TicketPasswordsTests
     [InlineData("ann", "removed", false, false)]
     [InlineData("ann", "removed", true, false)]
     [InlineData("bob", "secret", false, false)]
-    [InlineData("ann", null, false, true)]
+    [InlineData("ann", null, false, false)]
     [InlineData("bob", null, false, false)]
     [InlineData("bob@EXAMPLE.ORG", null, true, true)]
-    public void Ticket_needs_its_password_or_else_its_user(string user, string? password, bool acceptsKerberos, bool isValid)
+    public void Ticket_needs_its_password_or_else_Kerberos(string user, string? password, bool acceptsKerberos, bool isValid)
     {
         Identity[] name = password is null ? [] : [new(TicketPasswords.Scheme, _signer.NamePassword(user, password))];
         var passwords = new TicketPasswords(_signer, () => _users, acceptsKerberos, static _ => false);
