@@ -27,44 +27,19 @@ public abstract class ReleasedDataTests : IAsyncLifetime
 
     public abstract ValueTask DisposeAsync();
 
+    /// <remarks>The checks share one start, which takes an ensemble far longer than they do.</remarks>
     [Fact]
-    public async Task Every_znode_is_unchanged()
-    {
-        await using var silo = await StartAsync();
-        await using var session = await ReattachAsync(silo);
-        await Contents.ExpectAsync(silo);
-    }
-
-    [Fact]
-    public async Task Session_reattaches_with_its_password_and_keeps_its_ephemerals()
+    public async Task Znodes_session_and_counters_continue()
     {
         await using var silo = await StartAsync();
         await Assert.ThrowsAsync<SessionExpiredException>(
             () => RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, Session with { Password = new byte[16] }));
-        await using (var session = await ReattachAsync(silo))
-        {
-            Assert.Equal(s_sessionTimeout, session.SessionTimeout);
-            Assert.Equal(2, Contents.Ephemerals.Count);
-            Assert.Equal(
-                Contents.Ephemerals.Order(StringComparer.Ordinal),
-                (await session.GetEphemeralsAsync("/")).Value.Order(StringComparer.Ordinal));
-            await session.CloseSessionAsync();
-        }
+        await using var session = await ReattachAsync(silo);
+        await Contents.ExpectAsync(silo);
 
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        foreach (string path in Contents.Ephemerals)
-            Assert.Equal(ErrorCode.NoNode, (await client.ExistsAsync(path)).Error);
-    }
-
-    [Fact]
-    public async Task Zxids_and_sequence_numbers_continue()
-    {
-        await using var silo = await StartAsync();
-        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        var created = (await client.Create2Async("/taier/queue/item-", null, CreateMode.PersistentSequential)).Value;
-        // Five were created, and the last of them was deleted.
-        Assert.Equal("/taier/queue/item-0000000005", created.Path);
-        Assert.True(created.Stat.Czxid > Contents.Znodes.Values.Max(znode => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid)));
+        await ExpectCountersToContinueAsync(client);
+        await ExpectEphemeralsUntilCloseAsync(session, client);
     }
 
     [Fact]
@@ -95,5 +70,26 @@ public abstract class ReleasedDataTests : IAsyncLifetime
         var session = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, Session);
         session.KeepAlive(TimeSpan.FromSeconds(1));
         return session;
+    }
+
+    private async Task ExpectCountersToContinueAsync(RawZooKeeperClient client)
+    {
+        var created = (await client.Create2Async("/taier/queue/item-", null, CreateMode.PersistentSequential)).Value;
+        // Five were created, and the last of them was deleted.
+        Assert.Equal("/taier/queue/item-0000000005", created.Path);
+        Assert.True(created.Stat.Czxid > Contents.Znodes.Values.Max(znode => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid)));
+    }
+
+    private async Task ExpectEphemeralsUntilCloseAsync(RawZooKeeperClient session, RawZooKeeperClient other)
+    {
+        Assert.Equal(s_sessionTimeout, session.SessionTimeout);
+        Assert.Equal(2, Contents.Ephemerals.Count);
+        Assert.Equal(
+            Contents.Ephemerals.Order(StringComparer.Ordinal),
+            (await session.GetEphemeralsAsync("/")).Value.Order(StringComparer.Ordinal));
+        await session.CloseSessionAsync();
+
+        foreach (string path in Contents.Ephemerals)
+            Assert.Equal(ErrorCode.NoNode, (await other.ExistsAsync(path)).Error);
     }
 }
