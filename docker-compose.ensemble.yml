@@ -22,7 +22,6 @@ x-environment: &environment
   COORDINATION_ENSEMBLE: 1=silo1-inner:2888,2=silo2-inner:2888,3=silo3-inner:2888
   # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
   COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-}
-  COORDINATION_VALUE_FILES: ${COORDINATION_VALUE_FILES:-}
   # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
   SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
   SILO_SUPERUSER_FILE: /secrets/superuser

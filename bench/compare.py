@@ -47,8 +47,6 @@ def parse_options():
     parser.add_argument("--starts", type=positive, default=1, help="repeats the loads on new silos, in separate rows; default: 1")
     parser.add_argument("--quick", action="store_true", help="a short warm-up, which does not wait for the compilers")
     parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="takes the silo from a built checkout; can be repeated")
-    parser.add_argument("--value-files", choices=("true", "false", "both"), default="false",
-                        help="for the silos that have a data folder; default: false")
     parser.add_argument("--zookeeper", type=other_zookeeper, action="append", default=[], metavar="FOLDER",
                         help="the libraries of a further ZooKeeper; ratios refer to the fastest")
     parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
@@ -82,12 +80,7 @@ def sides_of(options, mode, profile, load):
     zookeepers = {} if load.is_orleans else options.zookeepers
     zookeeper_mode = "ensemble" if mode in WITH_DATABASE else mode
     sides = [Side(name, zookeeper_mode, profile, tuple(jars)) for name, jars in zookeepers.items()]
-    for name, checkout in options.checkouts.items():
-        has_folder = mode not in WITH_DATABASE
-        if options.value_files != "true" or not has_folder:
-            sides.append(Side(name, mode, profile, checkout=checkout))
-        if options.value_files != "false" and has_folder:
-            sides.append(Side(f"{name} with value files", mode, profile, checkout=checkout, value_files=True))
+    sides += [Side(name, mode, profile, checkout=checkout) for name, checkout in options.checkouts.items()]
     return sides
 
 

@@ -21,7 +21,6 @@ class Side(NamedTuple):
     profile: str
     jars: tuple[Path, ...] = ()
     checkout: Path = ROOT
-    value_files: bool = False
     # The number of silos, if it differs from that of the mode.
     size: int | None = None
     # The number of servers that get sessions, if not all of them do.
@@ -68,7 +67,7 @@ class Contest:
     def start(self, side: Side, znodes: int = 0) -> Series:
         machine = self.machines[side] = Machine(self.tools, PROFILES[side.profile])
         servers = (ZooKeepers(machine, side.mode, znodes, side.jars) if side.jars
-                   else Silos(machine, side.mode, side.checkout / SILO, side.value_files, size=side.size))
+                   else Silos(machine, side.mode, side.checkout / SILO, size=side.size))
         servers.start()
         servers.wait_for_log_grain()
         self.running[side] = Series(servers, side.loaded)

@@ -193,14 +193,12 @@ class ZooKeepers(Servers):
 class Silos(Servers):
     background_delay_seconds = CHECKPOINT_DELAY_SECONDS
 
-    def __init__(self, machine, mode, assembly, value_files=False, http_port=0, size=None):
+    def __init__(self, machine, mode, assembly, http_port=0, size=None):
         super().__init__(machine, mode, size)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")
         shared = ["--http-port", http_port, *(["--console-anonymous-read", "true"] if http_port else [])]
-        if value_files:
-            shared += ["--value-files", "true"]
         if mode in WITH_DATABASE:
             shared += ["--database", self.start_database(has_standby=mode == "standby")]
             machine.callback(self.report_terms)

@@ -34,6 +34,9 @@ internal readonly struct Payload
 
     public ReadOnlyMemory<byte> Memory => _array.AsMemory(0, Length);
 
+    /// <summary>The bytes of <see cref="Allocate"/>, for the caller to fill in.</summary>
+    public Span<byte> Writable => _array.AsSpan(0, Length);
+
     /// <summary>Copies bytes. The owner of the copy calls <see cref="Release"/> after its last use.</summary>
     public static Payload Copy(ReadOnlySpan<byte> bytes)
     {

@@ -2,7 +2,6 @@ using Coordination.Engine.Log;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Ensemble.Transport;
-using Coordination.Storage.Values;
 
 namespace Coordination.Ensemble;
 
@@ -60,6 +59,4 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
 
     /// <summary>How many megabytes of the folder are verified per second at most; 0 for none.</summary>
     public int VerifyRate { get; init; }
-
-    public ValueFileOptions ValueFiles { get; init; } = ValueFileOptions.Off;
 }

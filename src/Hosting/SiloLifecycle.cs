@@ -68,7 +68,6 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("write the file of the local superuser", Do(() => Get<LocalSuperuser>().WriteFile())),
         ("accept clients", token => _app!.StartAsync(token)),
         ("release the ports of a replaced ZooKeeper", Do(mode.HeldPorts.Dispose)),
-        ("end value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
         ("watch the data files", Do(() => _app!.Services.GetService<DeletedFileMonitor>()?.Start(Get<SiloTasks>()))),

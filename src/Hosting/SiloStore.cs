@@ -1,7 +1,9 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Hosting.Options;
 using Coordination.Storage;
-using Coordination.Storage.Values;
+using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Hosting;
 
@@ -27,11 +29,12 @@ internal static class SiloStore
         }
     }
 
-    public static DataFolder OpenFolder(SiloOptions options)
+    public static DataFolder OpenFolder(SiloOptions options, Action<string> report)
     {
         ExpectNoFollower(options);
         var znodes = Genesis.Znodes(options.FirstFormatLevel);
-        return DataFolder.Open(options.DataDir, GenesisOf(options), znodes, ValueFilesOf(options));
+        var log = new LogOptions { Report = report, FindFirstUnsaved = ticketKey => FindFirstUnsaved(options, ticketKey) };
+        return DataFolder.Open(options.DataDir, GenesisOf(options), znodes, log);
     }
 
     /// <exception cref="OptionException">The data folder is that of <c>migrate follow</c>.</exception>
@@ -42,14 +45,6 @@ internal static class SiloStore
         throw new OptionException(
             $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
             + "Continue with 'coordination migrate follow', then 'migrate takeover'");
-    }
-
-    public static ValueFileOptions ValueFilesOf(SiloOptions options)
-    {
-        if (!options[KnownOptions.ValueFiles])
-            return ValueFileOptions.Off;
-        bool isTest = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_TEST_VALUE_FILES"), out int fileLength);
-        return isTest && fileLength > 0 ? ValueFileOptions.ForAllRows(fileLength) : ValueFileOptions.On;
     }
 
     /// <exception cref="OptionException">The log ends before the zxid.</exception>
@@ -78,5 +73,14 @@ internal static class SiloStore
             tail = await store.Log.ReadTailAsync(cancellationToken);
         }
         await CheckFirstZxidAsync(store, zxid, cancellationToken);
+    }
+
+    private static long FindFirstUnsaved(SiloOptions options, byte[] ticketKey)
+    {
+        if (options[KnownOptions.BackupDir] is not { } path || options[KnownOptions.BackupChanges] is null)
+            return long.MaxValue;
+        string? standaloneFolder = options[KnownOptions.Ensemble] is null ? Path.GetFullPath(options.DataDir) : null;
+        var backups = BackupFolder.Of(path, options.Cluster, ticketKey, standaloneFolder, dataFolders: []);
+        return new ChangeFolder(backups, hasProgram: options[KnownOptions.BackupProgram] is not null).FindFirstUnsaved();
     }
 }

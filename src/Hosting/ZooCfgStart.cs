@@ -120,7 +120,7 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         {
             await using var store = await target.OpenAsync(cancellationToken);
             copy = await ImportedCopy.ReadAsync(store, cancellationToken);
-            origin = store is DataFolder folder && folder.SqliteLog.ReadRaft()?.Ensemble is { Length: > 0 } ensemble
+            origin = store is DataFolder folder && folder.SegmentLog.ReadRaft()?.Ensemble is { Length: > 0 } ensemble
                 ? EnsembleJson.Decode<EnsembleState>(Encoding.UTF8.GetBytes(ensemble)).Origin
                 : null;
         }

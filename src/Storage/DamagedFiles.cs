@@ -1,6 +1,8 @@
 using System.Globalization;
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
@@ -12,26 +14,28 @@ internal static class DamagedFiles
 
     private const int MaxKept = 3;
 
-    /// <summary>Moves databases with their WALs and value files to a new subfolder. They must be closed, and the folder
+    /// <summary>Moves a log or a checkpoint with all their files to a new subfolder. They must be closed, and the folder
     /// locked.</summary>
     /// <exception cref="DataFolderException">Earlier repairs were not completed.</exception>
     public static void SetAside(string folder, params string[] names)
     {
         var files = names.SelectMany(static name => (string[])[name, $"{name}-wal", $"{name}-shm"])
             .Where(name => File.Exists(Path.Combine(folder, name))).ToList();
-        var values = names.Contains(LogFile.Name) ? ValueFileNames.List(folder) : [];
-        if (files.Count == 0 && values.Count == 0)
+        List<string> rows = names.Contains(LogFile.Name)
+            ? [.. SegmentFolder.List(folder, except: IncomingFiles.ReadAcceptedLog(folder)), .. ValueFileNames.List(folder)]
+            : [];
+        if (files.Count == 0 && rows.Count == 0)
             return;
         string root = PrivateFiles.CreateFolder(Path.Combine(folder, Name)).FullName;
         var kept = List(folder);
         // A move that has failed continues in its subfolder. Otherwise a supervisor's restarts would use up the limit.
-        bool continues = kept is [.., var last] && !files.Concat(values).Any(name => File.Exists(Path.Combine(last.Path, name)));
+        bool continues = kept is [.., var last] && !files.Concat(rows).Any(name => Path.Exists(Path.Combine(last.Path, name)));
         if (!continues && kept.Count >= MaxKept)
             throw new DataFolderException($"{root} has the files of {kept.Count} repairs that were not completed: check the disk");
         string number = (kept.LastOrDefault().Number + (continues ? 0 : 1)).ToString(CultureInfo.InvariantCulture);
         string target = PrivateFiles.CreateFolder(Path.Combine(root, number)).FullName;
         // First and durably. If a crash left them behind their log, the installation of a received log would delete them.
-        Move(values, folder, target);
+        Move(rows, folder, target);
         Move(files, folder, target);
     }
 
@@ -39,16 +43,16 @@ internal static class DamagedFiles
     public static bool TryDeleteUnused(string folder)
     {
         string[] paths = [Path.Combine(folder, CheckpointFile.Name), Path.Combine(folder, LogFile.Name)];
-        if (ValueFileNames.List(folder).Count > 0)
+        if (ValueFileNames.List(folder).Count > 0 || SegmentFolder.List(folder).Count > 1)
             return false;
         try
         {
             using var checkpoint = SqliteDatabase.Open(paths[0], SqliteAccess.Read, cacheKilobytes: 64);
             checkpoint.KeepWalOnClose();
-            using var log = SqliteDatabase.Open(paths[1], SqliteAccess.Read, cacheKilobytes: 64);
-            log.KeepWalOnClose();
-            if (new CheckpointReader(checkpoint).ReadState().State.Position > 0 || new LogReader(log).ReadTail().Position > 0
-                || RaftTable.Read(log) is { HasJoined: true })
+            using var log = IStoredLog.Open(folder, isInUse: false);
+            log.CheckAsStart();
+            if (new CheckpointReader(checkpoint).ReadState().State.Position > 0 || log.ReadTail().Position > 0
+                || log.ReadRaft() is { HasJoined: true })
             {
                 return false;
             }
@@ -59,6 +63,7 @@ internal static class DamagedFiles
         }
         foreach (string path in paths.SelectMany(static path => (string[])[$"{path}-wal", $"{path}-shm", path]))
             File.Delete(path);
+        SegmentFolder.DeleteAll(folder);
         return true;
     }
 
@@ -81,7 +86,12 @@ internal static class DamagedFiles
         if (names.Count == 0)
             return;
         foreach (string name in names)
-            DiskRename.Move(Path.Combine(folder, name), Path.Combine(target, name));
+        {
+            if (SegmentFolder.IsName(name))
+                DiskRename.MoveFolder(Path.Combine(folder, name), Path.Combine(target, name));
+            else
+                DiskRename.Move(Path.Combine(folder, name), Path.Combine(target, name));
+        }
         foreach (string changed in (string[])[target, Path.Combine(folder, Name), folder])
             DiskSync.FlushFolder(changed);
     }

@@ -1,46 +1,45 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
 /// <summary>A folder with a log and its checkpoint, which one process can use at a time.</summary>
-/// <remarks>The log (<c>log.db</c>) and the checkpoint (<c>checkpoint.db</c>) are separate SQLite files, so that their commits do
-/// not wait for each other. The process locks the file <c>lock</c>; the operating system releases the lock when the process
+/// <remarks>The log is a sequence of segment files, which <c>log.db</c> names, and the checkpoint is the SQLite file
+/// <c>checkpoint.db</c>. The process locks the file <c>lock</c>; the operating system releases the lock when the process
 /// ends.</remarks>
-internal sealed class DataFolder : IDataStore, IValueFileStore
+internal sealed class DataFolder : IDataStore
 {
     /// <summary>A file of earlier versions. It is neither read nor deleted.</summary>
     public const string RemindersName = "reminders.db";
 
     private const string NewSuffix = ".new";
-    // The bodies of one value file, and the WAL.
-    private const long RoomForWayBack = 64 << 20;
 
     private readonly FolderLock _lock;
-    private readonly SqliteLog _log;
-    private readonly ValueFileOptions? _values;
+    private readonly SegmentLog _log;
+    private readonly LogOptions _options;
     private readonly FolderSpace _space;
     private readonly FileRenewal _renewal;
     // Null if the file is too damaged to be opened.
     private readonly SqliteCheckpoint? _checkpoint;
 
-    private DataFolder(string path, FolderLock held, SqliteLog log, SqliteCheckpoint? checkpoint, ValueFileOptions? values)
+    private DataFolder(string path, FolderLock held, SegmentLog log, SqliteCheckpoint? checkpoint, LogOptions options)
     {
         Path = path;
         _lock = held;
         _log = log;
-        _values = values;
+        _options = options;
         _checkpoint = checkpoint;
         _space = new FolderSpace(path, log, checkpoint);
         _space.DeleteTemporary();
         Margin = log.Margin = new DiskMargin(_space, TimeProvider.System);
-        TicketKey = log.ReadTicketKey();
+        TicketKey = log.Folder.File.TicketKey;
         // Last, because the start may need that room.
-        log.AllocateWalIndex();
         checkpoint?.AllocateWalIndex();
-        _renewal = new FileRenewal(path);
+        _renewal = new FileRenewal(path, log.Folder.Path);
     }
 
     public string Path { get; }
@@ -50,7 +49,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     public ILog Log => _log;
 
     /// <summary>The log with the methods that the member of an ensemble needs.</summary>
-    public SqliteLog SqliteLog => _log;
+    public SegmentLog SegmentLog => _log;
 
     public ICheckpoint Checkpoint => _checkpoint ?? throw new LogCorruptException($"the checkpoint in {Path} is damaged");
 
@@ -63,7 +62,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     public ILogNotices Notices => NoNotices.Instance;
 
-    public bool AllowsReferences => _log.AllowsReferences;
+    public IEnumerable<string> ListFiles() => _log.ListFiles().Append(System.IO.Path.Combine(Path, CheckpointFile.Name));
 
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken)
     {
@@ -72,16 +71,6 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     }
 
     public DiskSpace? MeasureDisk() => Margin.Measure();
-
-    public bool MoveValuesBack()
-    {
-        // The way back must not take the last room from appends: a full disk stalls the member of an ensemble.
-        var space = MeasureDisk()!.Value;
-        long needed = Math.Min(space.TrimLimit, RoomForWayBack);
-        if (AllowsReferences && space.Available < needed)
-            throw new LogUnavailableException($"{Path} has {space.Available >> 20} MB of free space, but needs {needed >> 20} MB");
-        return _log.MoveValuesBack();
-    }
 
     /// <summary>Whether a folder has a log or a checkpoint.</summary>
     public static bool HasData(string path) =>
@@ -99,13 +88,13 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     /// <param name="path">The folder.</param>
     /// <param name="genesis">The state of a new checkpoint, which corresponds to an empty log.</param>
     /// <param name="znodes">The znodes of a new checkpoint, as <see cref="ZnodeChangeKind.Put"/>.</param>
-    /// <param name="values">Null to write no value files.</param>
+    /// <param name="options">Null for the default.</param>
     /// <exception cref="DataFolderException">The folder cannot be used, or its files do not belong together. Nothing was changed in
     /// it.</exception>
     /// <exception cref="LogCorruptException">A file is damaged. No row was changed.</exception>
     /// <exception cref="LogUnavailableException">The disk is full.</exception>
     public static DataFolder Open(
-        string path, CheckpointState genesis, IEnumerable<ZnodeChange> znodes, ValueFileOptions? values = null)
+        string path, CheckpointState genesis, IEnumerable<ZnodeChange> znodes, LogOptions? options = null)
     {
         path = System.IO.Path.GetFullPath(path);
         var files = new Files(path);
@@ -128,8 +117,8 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
             IncomingFiles.Complete(path);
             files.CheckOurs();
             IncomingFiles.DeleteTemporary(path);
-            Complete(files, genesis, znodes);
-            return OpenFiles(files, held, values);
+            Complete(files, genesis, znodes, options);
+            return OpenFiles(files, held, options ?? LogOptions.Default);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -145,27 +134,31 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     /// <summary>Opens only the log of a folder that <see cref="Open"/> has rejected, if the checkpoint is the cause.</summary>
     /// <returns>Null if the log is damaged, or may be.</returns>
-    public static DataFolder? TryOpenWithoutCheckpoint(string path, ValueFileOptions? values = null)
+    public static DataFolder? TryOpenWithoutCheckpoint(string path, LogOptions? options = null)
     {
         var files = new Files(System.IO.Path.GetFullPath(path));
         var held = FolderLock.Take(files.Folder);
-        SqliteLog? log = null;
+        SegmentLog? log = null;
         DataFolder? folder = null;
         try
         {
             if (!File.Exists(files.Log))
                 return null;
             IncomingFiles.DeleteTemporary(files.Folder);
-            LogFile.Format.CheckHeader(files.Log);
-            log = SqliteLog.Open(files.Log, values);
-            // A checkpoint that has lost its last commits can end before the log begins. Any other difference can be the log's.
-            if (TryReadCheckpoint(files.Checkpoint) is var (incarnation, position)
-                && (incarnation != log.Incarnation || position >= log.ReadLastTrimmed().Position))
+            using (var stored = IStoredLog.Open(files.Folder, isInUse: false))
             {
-                throw new LogCorruptException("the checkpoint is not the cause");
+                // A checkpoint that has lost its last commits can end before the log begins. Any other difference can be the log's.
+                if (TryReadCheckpoint(files.Checkpoint) is var (incarnation, position)
+                    && (incarnation != stored.Incarnation || position >= stored.ReadLastTrimmed().Position))
+                {
+                    return null;
+                }
             }
+            options ??= LogOptions.Default;
+            LogConversion.RunIfNeeded(files.Folder, usesCheckpoint: false, options);
+            log = SegmentLog.Open(files.Log, options);
             log.TakeOver();
-            return folder = new DataFolder(files.Folder, held, log, checkpoint: null, values);
+            return folder = new DataFolder(files.Folder, held, log, checkpoint: null, options);
         }
         catch (Exception failure)
         {
@@ -198,7 +191,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
         }
         run(() => IncomingFiles.Complete(Path));
         DataFolder? opened = null;
-        run(() => opened = OpenFiles(new Files(Path), _lock, _values));
+        run(() => opened = OpenFiles(new Files(Path), _lock, _options));
         return opened!;
     }
 
@@ -244,7 +237,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     /// <summary>Creates the two files, or continues after a process that was killed while it created them.</summary>
     /// <remarks>Both files are written under temporary names and then renamed, the log last. So if there is a log, there must be a
     /// checkpoint.</remarks>
-    private static void Complete(Files files, CheckpointState genesis, IEnumerable<ZnodeChange> znodes)
+    private static void Complete(Files files, CheckpointState genesis, IEnumerable<ZnodeChange> znodes, LogOptions? options)
     {
         if (File.Exists(files.Log))
         {
@@ -258,10 +251,13 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
         }
         else
         {
-            foreach (string left in Directory.EnumerateFiles(files.Folder).Where(IsNewFile))
+            // The new log stays until it is overwritten, because it shows that the segments beside it have no data.
+            if (File.Exists(files.NewLog))
+                SegmentFolder.DeleteAll(files.Folder);
+            foreach (string left in Directory.EnumerateFiles(files.Folder).Where(path => IsNewFile(path) && path != files.NewLog))
                 File.Delete(left);
             var incarnation = Guid.NewGuid();
-            SqliteLog.Create(files.NewLog, incarnation);
+            SegmentLog.Create(files.NewLog, LogFile.New(incarnation), options: options);
             SqliteCheckpoint.Create(files.NewCheckpoint, incarnation, genesis, znodes);
             DiskRename.Move(files.NewCheckpoint, files.Checkpoint);
         }
@@ -282,25 +278,28 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     {
         if (!File.Exists(files.NewLog))
             return false;
-        LogFile.Format.CheckHeader(files.NewLog);
-        using var log = new LogReader(SqliteDatabase.Open(files.NewLog, SqliteAccess.Read, cacheKilobytes: 64));
+        using var log = IStoredLog.Open(files.Folder, isInUse: false, LogFile.Name + NewSuffix);
         using var checkpoint = new CheckpointReader(
             SqliteDatabase.Open(files.Checkpoint, SqliteAccess.Read, cacheKilobytes: 64));
-        return log.ReadState().Incarnation == checkpoint.ReadState().Incarnation;
+        return log.Incarnation == checkpoint.ReadState().Incarnation;
     }
 
-    private static DataFolder OpenFiles(Files files, FolderLock held, ValueFileOptions? values)
+    private static DataFolder OpenFiles(Files files, FolderLock held, LogOptions options)
     {
-        SqliteLog? log = null;
+        SegmentLog? log = null;
         SqliteCheckpoint? checkpoint = null;
         try
         {
-            log = SqliteLog.Open(files.Log, values);
+            LogConversion.RunIfNeeded(files.Folder, usesCheckpoint: true, options);
+            log = SegmentLog.Open(files.Log, options);
             checkpoint = SqliteCheckpoint.Open(files.Checkpoint);
             var state = checkpoint.ReadState();
-            log.CheckMatch(files.Checkpoint, checkpoint.Incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
+            var last = new LogTail(state.Position, state.Zxid, state.Checksum);
+            FolderChecks.CheckMatch(log, files.Checkpoint, checkpoint.Incarnation, last);
             log.TakeOver();
-            return new DataFolder(files.Folder, held, log, checkpoint, values);
+            // Only now is it certain that the segments of other logs are left from an interrupted transfer.
+            SegmentFolder.DeleteAll(files.Folder, except: log.Folder.File);
+            return new DataFolder(files.Folder, held, log, checkpoint, options);
         }
         catch (Exception failure)
         {
@@ -333,7 +332,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
             bool hasLog = File.Exists(Log);
             bool hasCheckpoint = File.Exists(Checkpoint);
             if (hasLog)
-                LogFile.Format.CheckHeader(Log);
+                LogFile.Read(Log);
             if (hasCheckpoint)
                 CheckpointFile.Format.CheckHeader(Checkpoint);
             if (hasLog || hasCheckpoint)
@@ -348,7 +347,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
                     throw new DataFolderException($"{Log} and {Checkpoint} are missing, but {name} shows that the folder had data");
                 // The root of a new volume contains lost+found.
                 if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name or MemberFile.Name or FolderSpace.MarginName)
-                    && !IsNewFile(entry))
+                    && !IsNewFile(entry) && !(SegmentFolder.IsName(name) && File.Exists(NewLog)))
                 {
                     throw new DataFolderException(
                         $"{folder} is neither empty nor a data folder of a coordination service: it contains {name}");

@@ -16,12 +16,8 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     /// <summary>Enough for the readers that follow small writes, such as resumed watches and other members.</summary>
     public const long MinHistory = 1 << 20;
 
-    // Less than any row in a value file. A member that lacks only the last small rows can still get them.
+    // Less than a large row. A member that lacks only the last small rows can still get them.
     private const long LastHistory = 4 << 10;
-    // Appends wait while the rows of log.db are copied, and the copy is in memory.
-    private const long MaxCopied = 32 << 20;
-    // So much usually fits into the space that the WAL has already.
-    private const long MinCopied = 4 << 20;
 
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
     // An append that waits must notice room that another program has freed, even if no cleanup runs.
@@ -146,9 +142,9 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         try
         {
             ConfirmShortage();
-            // The WAL of one file can have taken the room that the other needs.
+            // Spare segments can have taken the room that the checkpoint needs.
             if (TryRefresh() is { IsKnown: true } space && space.Available <= space.Margin / 2)
-                ReturnUnused();
+                folder.ReturnUnused();
             hasAdvanced = await cleaner.TryAdvanceCheckpointAsync(cancellationToken);
             await FreeSpaceAsync(cleaner, cancellationToken);
             if (BecomesFull() && !TryProveRoom() && !MarginRules.DeletionsMakeRoom(_state.Space, cleaner.MeasurePendingDeletions()))
@@ -281,28 +277,22 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         await cleaner.TrimAsync(long.MaxValue, cancellationToken);
         if (!NeedsSpace())
             return;
-        ReturnUnused();
+        folder.ReturnUnused();
         if (!NeedsSpace())
             return;
         Change(MarginRules.BeforeTrimmingAll);
         await cleaner.TrimAsync(MinHistory, cancellationToken);
-        ReturnUnused();
+        folder.ReturnUnused();
         if (!BecomesFull())
             return;
-        // A single row can keep a whole value file.
+        // A single row can keep a whole segment.
         await cleaner.TrimAsync(LastHistory, cancellationToken);
-        ReturnUnused();
+        folder.ReturnUnused();
     }
 
     private bool BecomesFull() => !IsFull && MarginRules.IsFull(TryRefresh(), wasFull: false);
 
     private bool NeedsSpace() => MarginRules.NeedsSpace(TryRefresh(), _state.Wanted);
-
-    private void ReturnUnused()
-    {
-        var space = TryRefresh();
-        folder.ReturnUnused(space.IsKnown ? Math.Clamp(space.Available / 2, MinCopied, MaxCopied) : MaxCopied);
-    }
 
     // Far more than the margin, so that the folder can grow for a while before the next probe.
     private bool TryProveRoom()

@@ -5,17 +5,14 @@ namespace Coordination.Storage;
 /// <summary>The space of the volume that contains a data folder, in bytes.</summary>
 /// <param name="Size">The size of the volume; 0 if the file system reports none.</param>
 /// <param name="Available">What a user without privileges can still write.</param>
-/// <param name="LogFile">The size of the log's files, including the space that trimming has made reusable.</param>
+/// <param name="LogFile">The size of the log's files, including the spare segments.</param>
 internal readonly record struct DiskSpace(long Size, long Available, long LogFile)
 {
-    // Half of it holds the WALs of both files and the rows of one step of the checkpoint.
+    // Half of it holds the checkpoint's WAL, two segments and the rows of one step of the checkpoint.
     private const long MinWarningThreshold = 128L << 20;
     private const long MaxWarningThreshold = 10L << 30;
     private const long MaxTrimLimit = 1L << 30;
     private const long MaxMargin = 64L << 20;
-
-    /// <summary>The part of <see cref="Available"/> that value files had before an early trim. It ends no shortage.</summary>
-    public long FreedEarly { get; init; }
 
     /// <summary>The pages of the checkpoint that new znodes can take. They are no part of <see cref="Available"/>.</summary>
     public long UnusedInCheckpoint { get; init; }
@@ -40,24 +37,23 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     public long Margin => Math.Min(TrimLimit / 2, MaxMargin);
 
     /// <summary>Whether the operator should make room.</summary>
-    public bool IsLow => IsKnown && Available - FreedEarly < WarningThreshold;
+    public bool IsLow => IsKnown && Available < WarningThreshold;
 
     /// <summary>Whether the log must stop growing, at the cost of its history.</summary>
-    public bool IsAlmostFull => IsKnown && Available - FreedEarly < TrimLimit;
+    public bool IsAlmostFull => IsKnown && Available < TrimLimit;
 
-    /// <exception cref="IOException">The volume or the file cannot be examined.</exception>
-    public static DiskSpace Measure(string folder, string? logFile)
+    /// <exception cref="IOException">The volume cannot be examined.</exception>
+    public static DiskSpace Measure(string folder)
     {
-        long log = logFile is null ? 0 : new FileInfo(logFile).Length;
         // On Windows, DriveInfo accepts no network path, and ignores volumes that are mounted in a folder.
         if (OperatingSystem.IsWindows())
         {
             return GetDiskFreeSpaceEx(Path.TrimEndingDirectorySeparator(folder) + '\\', out long available, out long size, out _)
-                ? new DiskSpace(Saturate(size), Saturate(available), log)
+                ? new DiskSpace(Saturate(size), Saturate(available), LogFile: 0)
                 : throw new IOException($"cannot measure the disk of {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
         var volume = new DriveInfo(folder);
-        return new DiskSpace(Read(() => volume.TotalSize), Read(() => volume.AvailableFreeSpace), log);
+        return new DiskSpace(Read(() => volume.TotalSize), Read(() => volume.AvailableFreeSpace), LogFile: 0);
     }
 
     // The figures of the system are unsigned, and an elastic volume reports almost the largest number.

@@ -3,20 +3,25 @@ using Coordination.Storage.Sqlite;
 namespace Coordination.Storage;
 
 /// <summary>Renews the modification times of the files in an open data folder.</summary>
-/// <remarks>Writes go to the WAL, so log.db ages although it is in use. A job that deletes ZooKeeper's old files named <c>log.*</c>
-/// would delete it, because the folder of a replaced server is below ZooKeeper's dataDir.</remarks>
+/// <remarks>log.db and full segments never change, so they age although they are in use. A job that deletes ZooKeeper's old
+/// files would delete them, because the folder of a replaced server is below ZooKeeper's dataDir.</remarks>
 internal sealed class FileRenewal : IDisposable
 {
+    private const int RenewalsPerSegmentRenewal = 150;
+
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(4);
 
     private readonly string _folder;
+    private readonly string _segments;
     private readonly string _checkpoint;
     private readonly PeriodicTimer _timer = new(_interval);
     private volatile Renewal? _ofCheckpoint;
+    private int _renewals;
 
-    public FileRenewal(string folder)
+    public FileRenewal(string folder, string segments)
     {
         _folder = folder;
+        _segments = segments;
         _checkpoint = Path.Combine(folder, CheckpointFile.Name);
         _ = RunAsync();
     }
@@ -53,6 +58,12 @@ internal sealed class FileRenewal : IDisposable
         // Whole even seconds, which every file system stores exactly.
         var now = DateTime.UnixEpoch.AddSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 2 * 2);
         foreach (string path in Directory.GetFiles(_folder))
+            Try(() => Renew(path, now));
+
+        // A long retention has thousands of segments, and such jobs count in days.
+        if (_renewals++ % RenewalsPerSegmentRenewal != 0)
+            return;
+        foreach (string path in Directory.GetFiles(_segments))
             Try(() => Renew(path, now));
     }
 

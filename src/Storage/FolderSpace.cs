@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 using Microsoft.Win32.SafeHandles;
 
@@ -7,14 +8,12 @@ namespace Coordination.Storage;
 /// <inheritdoc cref="IFolderSpace"/>
 /// <remarks>A received checkpoint can close the files at any time. They need no room then. The checkpoint is null if its
 /// file is too damaged to be opened.</remarks>
-internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint? checkpoint) : IFolderSpace, IDisposable
+internal sealed class FolderSpace(string folder, SegmentLog log, SqliteCheckpoint? checkpoint) : IFolderSpace, IDisposable
 {
     public const string ProbeName = "probe.tmp";
     public const string MarginName = "margin.tmp";
 
     private const int ProbeChunkLength = 64 << 10;
-    // The next appends would take less again at once.
-    private const long MinUnusedInLog = 4 << 20;
 
     private readonly Lock _marginGate = new();
     // Some systems keep the space of an empty file only while it is open.
@@ -32,21 +31,29 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
             File.Delete(path);
     }
 
-    public DiskSpace Measure() => log.MeasureDisk(MeasureVolume) with
+    public DiskSpace Measure()
     {
-        UnusedInCheckpoint = checkpoint?.UnusedBytes ?? 0,
-        LacksInodes = LinuxVolume.Of(folder) is { LacksInodes: true },
-    };
+        var space = DiskSpace.Measure(folder);
+        if (space.IsAlmostFull && DeleteMarginFile())
+            space = DiskSpace.Measure(folder);
+        return space with
+        {
+            LogFile = log.FileBytes,
+            UnusedInCheckpoint = checkpoint?.UnusedBytes ?? 0,
+            LacksInodes = LinuxVolume.Of(folder) is { LacksInodes: true },
+        };
+    }
 
-    // A value file can be deleted meanwhile.
-    public long MeasureFiles() => new DirectoryInfo(folder).EnumerateFiles()
+    // A temporary file can be deleted meanwhile.
+    public long MeasureFiles() => log.FileBytes + new DirectoryInfo(folder).EnumerateFiles()
         .Sum(static file => file.Exists && file.Name != ProbeName ? file.Length : 0);
 
     public long MeasureLag()
     {
         try
         {
-            return log.CountBytesAfter(CheckpointPosition);
+            var view = log.View;
+            return view.Bytes - view.CountBytesBefore(CheckpointPosition + 1);
         }
         catch (Exception failure) when (failure is LogUnavailableException or LogCorruptException or ObjectDisposedException)
         {
@@ -54,7 +61,11 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
         }
     }
 
-    public long MeasureTrim(long first, long firstKept) => first < firstKept ? log.MeasureTrim(first, firstKept) : 0;
+    public long MeasureTrim(long first, long firstKept)
+    {
+        var view = log.View;
+        return view.Segments.Take(view.IndexOf(first)..view.IndexOf(firstKept)).Sum(static segment => segment.Length);
+    }
 
     public bool CanStore(long bytes)
     {
@@ -91,13 +102,11 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
 
     public void CopyCheckpointWal() => Attempt(() => checkpoint?.CopyWal());
 
-    public void ReturnUnused(long maxCopied)
+    public void ReturnUnused()
     {
-        // On a disk without a free byte, each file may need the space that the other one returns.
-        bool isCheckpointDone = Attempt(() => checkpoint?.TruncateWal());
-        Attempt(() => log.Shrink(maxCopied, MinUnusedInLog, MayHaveRoom));
-        if (!isCheckpointDone)
-            Attempt(() => checkpoint?.TruncateWal());
+        // First, because the checkpoint may need this room to return its own.
+        Attempt(log.DeleteSpares);
+        Attempt(() => checkpoint?.TruncateWal());
     }
 
     public void Dispose()
@@ -111,37 +120,16 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
     private static SafeFileHandle Allocate(string path, long bytes) => File.OpenHandle(
         path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, FileOptions.DeleteOnClose, bytes);
 
-    private static bool Attempt(Action change)
+    private static void Attempt(Action change)
     {
         try
         {
             change();
-            return true;
         }
         catch (Exception failure) when (failure is LogUnavailableException or ObjectDisposedException)
         {
-            return false;
+            // The next cleanup tries again.
         }
-    }
-
-    private bool MayHaveRoom(long bytes)
-    {
-        try
-        {
-            var space = DiskSpace.Measure(folder, logFile: null);
-            return !space.IsKnown || space.Available >= bytes;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return true;
-        }
-    }
-
-    private DiskSpace MeasureVolume()
-    {
-        string logFile = Path.Combine(folder, LogFile.Name);
-        var space = DiskSpace.Measure(folder, logFile);
-        return space.IsAlmostFull && DeleteMarginFile() ? DiskSpace.Measure(folder, logFile) : space;
     }
 
     // The allocation fails at once on most full disks. But some file systems ignore it, compress the content, or report a lack

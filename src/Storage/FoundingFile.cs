@@ -1,4 +1,5 @@
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Storage;
 
@@ -27,15 +28,12 @@ internal sealed class FoundingFile(string folder)
     {
         if (File.Exists(_path) || File.Exists(Path.Combine(folder, MemberFile.Name)))
             return true;
-        string path = Path.Combine(folder, LogFile.Name);
-        if (!File.Exists(path))
+        if (!File.Exists(Path.Combine(folder, LogFile.Name)))
             return false;
         try
         {
-            using var log = LogFile.Format.OpenUnchanged(path);
-            if (FoundingPermit.IsIn(log))
-                return true;
-            return RaftTable.Read(log) is { } raft && (raft.HasJoined || new LogReader(log).ReadTail().Position == 0);
+            using var log = IStoredLog.Open(folder, isInUse: false);
+            return log.AllowsFounding || (log.ReadRaft() is { } raft && (raft.HasJoined || log.ReadTail().Position == 0));
         }
         catch (Exception failure) when (failure is DataFolderException or LogCorruptException or LogUnavailableException)
         {

@@ -1,5 +1,3 @@
-using Coordination.Storage.Values;
-
 namespace Coordination.Storage;
 
 /// <summary>Recognizes and explains the failures on a volume without free bytes or inodes.</summary>
@@ -23,7 +21,7 @@ internal static class FullVolume
             return "the disk is full: it has no free inodes";
         try
         {
-            return DiskSpace.Measure(folder, logFile: null) is { IsKnown: true, Available: < MinAvailable }
+            return DiskSpace.Measure(folder) is { IsKnown: true, Available: < MinAvailable }
                 ? "the disk is full: it has no free space"
                 : null;
         }

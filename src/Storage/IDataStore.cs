@@ -1,6 +1,6 @@
 namespace Coordination.Storage;
 
-/// <summary>The durable state of a silo: its log and the checkpoint of the log. It is a <see cref="DataFolder"/> with SQLite files,
+/// <summary>The durable state of a silo: its log and the checkpoint of the log. It is a <see cref="DataFolder"/>,
 /// a PostgreSQL database that several silos share, or the folder of an ensemble's member.</summary>
 /// <remarks>This project stores rows. The encoding of their content belongs to the engine.</remarks>
 internal interface IDataStore : IAsyncDisposable
@@ -23,6 +23,9 @@ internal interface IDataStore : IAsyncDisposable
 
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken);
+
+    /// <summary>Lists the files that the next start needs; none for a database.</summary>
+    IEnumerable<string> ListFiles() => [];
 
     /// <summary>Measures the disk of the data folder; null for a database, whose disk the silo cannot see.</summary>
     /// <exception cref="IOException">The disk cannot be examined.</exception>

@@ -6,8 +6,7 @@ internal interface IFolderSpace
     /// <summary>The last row that the checkpoint contains. Reading it waits for nothing.</summary>
     long CheckpointPosition { get; }
 
-    /// <summary>Returns what the file system reports. An almost full disk first loses the margin file and the spare value
-    /// files.</summary>
+    /// <summary>Returns what the file system reports. An almost full disk first loses the margin file.</summary>
     /// <exception cref="IOException">The disk cannot be examined.</exception>
     DiskSpace Measure();
 
@@ -19,8 +18,7 @@ internal interface IFolderSpace
     /// <exception cref="IOException">The log cannot be read.</exception>
     long MeasureLag();
 
-    /// <summary>Returns the bytes that a trim of some rows would free, or at least <see cref="MarginRules.MaxNeededGain"/>. A value
-    /// file counts only with its last row.</summary>
+    /// <summary>Returns the bytes that a trim of some rows would free. A segment counts only with its last row.</summary>
     /// <param name="first">The first of the rows.</param>
     /// <param name="firstKept">The row after them.</param>
     /// <exception cref="LogUnavailableException">The log cannot be read.</exception>
@@ -40,8 +38,6 @@ internal interface IFolderSpace
     /// <summary>Copies the WAL of the checkpoint, so that the next step overwrites it.</summary>
     void CopyCheckpointWal();
 
-    /// <summary>Returns the space of the WALs, of spare value files and of trimmed rows to the file system, as far as it
-    /// can.</summary>
-    /// <param name="maxCopied">log.db shrinks only if its rows have at most this many bytes.</param>
-    void ReturnUnused(long maxCopied);
+    /// <summary>Returns the space of spare segments and of the checkpoint's WAL to the file system.</summary>
+    void ReturnUnused();
 }

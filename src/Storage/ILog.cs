@@ -7,7 +7,7 @@ internal interface ILogSource
     /// it.</summary>
     ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken);
 
-    /// <summary>Reads the rows after a prefix, up to the tail at the time of the call, and checks each against the chain. It keeps
+    /// <summary>Reads the rows after a prefix, up to the tail at the time of the call, and verifies each. It keeps
     /// a bounded number of rows in memory.</summary>
     /// <param name="after">The last row that the caller has applied; only its position and checksum matter.</param>
     /// <param name="cancellationToken">Checked between two rows.</param>

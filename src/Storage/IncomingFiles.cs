@@ -1,10 +1,11 @@
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
-/// <summary>Replaces both files of a data folder by those in a subfolder. One rename decides between the old and the new
-/// files.</summary>
+/// <summary>Replaces the log and the checkpoint of a data folder by those in a subfolder. One rename decides between the old and
+/// the new files.</summary>
 internal static class IncomingFiles
 {
     /// <summary>The beginning of the names of temporary files and subfolders, which a start deletes.</summary>
@@ -15,6 +16,9 @@ internal static class IncomingFiles
     /// <summary>Decides for the files in a subfolder. They must be closed and flushed.</summary>
     public static void Accept(string folder, string subfolder)
     {
+        // To their final place. An earlier version completes an accepted replacement before it rejects the new log, and would
+        // delete all else in the subfolder.
+        SegmentFolder.MoveAll(subfolder, folder);
         DiskSync.FlushFolder(subfolder);
         DiskRename.MoveFolder(subfolder, Path.Combine(folder, AcceptedName));
         DiskSync.FlushFolder(folder);
@@ -43,9 +47,8 @@ internal static class IncomingFiles
                 continue;
             if (File.Exists(target))
                 PrivateFiles.CopyMode(target, source);
-            // A received log has no value files, and a log that was set aside has taken its own along.
             if (name == LogFile.Name)
-                ValueFileNames.DeleteAll(folder);
+                DeleteReplacedRows(folder, source);
             // SQLite would apply the WAL of the old file to the new one.
             File.Delete($"{target}-wal");
             File.Delete($"{target}-shm");
@@ -61,5 +64,19 @@ internal static class IncomingFiles
     {
         foreach (string subfolder in Directory.EnumerateDirectories(folder, $"{TemporaryPrefix}*"))
             Directory.Delete(subfolder, recursive: true);
+    }
+
+    /// <summary>Reads the file of an accepted log; null if there is none, or if it has an old format.</summary>
+    public static LogFile? ReadAcceptedLog(string folder) =>
+        Path.Combine(folder, AcceptedName, LogFile.Name) is var path && File.Exists(path) ? LogFile.Read(path) : null;
+
+    // The new files may need this room to be opened. A log that was set aside has taken its rows along.
+    private static void DeleteReplacedRows(string folder, string acceptedLog)
+    {
+        ValueFileNames.DeleteAll(folder);
+        if (ReadAcceptedLog(folder) is not { } accepted)
+            return;
+        SegmentFolder.DeleteAll(folder, except: accepted);
+        PrivateFiles.LimitFolder(new SegmentFolder(folder, accepted).Path, acceptedLog);
     }
 }

@@ -29,6 +29,9 @@ internal readonly record struct LogTail(long Position, long LastZxid, UInt128 Ch
     public LogRow Next(long firstZxid, long lastZxid, ReadOnlyMemory<byte> body) =>
         NextWithDigest(firstZxid, lastZxid, body, LogChecksum.DigestOf(body.Span));
 
+    /// <summary>Whether the checksum of a row continues the chain of this prefix.</summary>
+    public bool Precedes(in LogRow row) => Next(row.FirstZxid, row.LastZxid, row.Body).Checksum == row.Checksum;
+
     /// <summary>Creates the next row from a body and its <see cref="LogChecksum.DigestOf"/>.</summary>
     public LogRow NextWithDigest(long firstZxid, long lastZxid, ReadOnlyMemory<byte> body, byte[]? digest) =>
         new(Position + 1, firstZxid, lastZxid, body,

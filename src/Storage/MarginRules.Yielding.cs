@@ -3,8 +3,8 @@ namespace Coordination.Storage;
 // What yields to a shortage: the history, the rows of a continuous backup, probes, full backups and transfers.
 internal static partial class MarginRules
 {
-    /// <summary>A trim that frees this much matters on every volume, so its gain need not be counted further.</summary>
-    public const long MaxNeededGain = 16 << 20;
+    // A trim that frees this much matters on every volume.
+    private const long MaxNeededGain = 16 << 20;
 
     /// <summary>Decides which rows a trim may delete although the retention would keep them.</summary>
     /// <remarks>Another program can fill the volume for a few seconds. A trim that leaves the disk as full as before would then
@@ -48,7 +48,7 @@ internal static partial class MarginRules
 
     /// <summary>Whether the log has the room that a transfer lacks. Otherwise giving up history would not help.</summary>
     public static bool CanMakeRoomForTransfer(in DiskSpace space, long bytes) =>
-        space.LogFile - space.FreedEarly >= bytes - (space.Available - space.Margin);
+        space.LogFile >= bytes - (space.Available - space.Margin);
 
     /// <summary>How many bytes a full backup must leave free.</summary>
     /// <param name="space">A measurement of the backup's volume.</param>

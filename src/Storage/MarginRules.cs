@@ -8,14 +8,15 @@ internal static partial class MarginRules
     public const long MinStepBytes = 1 << 20;
     public const long MaxStepBytes = 16 << 20;
 
-    /// <summary>What the largest append of a member takes in the WAL and in log.db. It also suffices to copy either WAL.</summary>
+    /// <summary>What the largest append of a member takes in a new segment. It also suffices to copy the checkpoint's
+    /// WAL.</summary>
     public const long RoomForAppend = 32 << 20;
 
     // A smaller log has too little to free.
     private const long MinLogForFile = 8 << 20;
     // A znode of just over 1 kB has a page of its own in the checkpoint.
     private const int CheckpointPerLogByte = 5;
-    // A row is also in the WAL, and can occupy twice its size in log.db.
+    // With the head of its frame, a small row takes up to three times its size.
     private const int DiskPerLogByte = CheckpointPerLogByte + 3;
 
     /// <summary>How many bytes of rows fit beside the margin, together with what they add to the checkpoint.</summary>
@@ -48,7 +49,7 @@ internal static partial class MarginRules
     /// <returns>A volume that has little more room than these files, and half of its margin left.</returns>
     public static DiskSpace AssumeQuota(in DiskSpace reported, long files)
     {
-        var quota = reported with { Size = files + RoomForAppend, FreedEarly = 0 };
+        var quota = reported with { Size = files + RoomForAppend };
         long available = quota.Margin / 2;
         return reported.IsKnown && reported.Available <= available ? reported : quota with { Available = available };
     }

@@ -32,6 +32,16 @@ internal static class PrivateFiles
             File.SetUnixFileMode(to, File.GetUnixFileMode(from));
     }
 
+    /// <summary>Closes a folder to the group, if an operator has closed a file with the same data.</summary>
+    public static void LimitFolder(string folder, string file)
+    {
+        if (!OperatingSystem.IsWindows() && !File.GetUnixFileMode(file).HasFlag(UnixFileMode.GroupRead)
+            && File.GetUnixFileMode(folder).HasFlag(UnixFileMode.GroupRead))
+        {
+            File.SetUnixFileMode(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+    }
+
     /// <summary>Creates an empty file, unless it exists.</summary>
     public static void CreateEmpty(string path)
     {

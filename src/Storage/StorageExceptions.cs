@@ -22,6 +22,9 @@ internal sealed class LogCorruptException(string message, Exception? innerExcept
     /// <summary>Whether the operating system has failed, such as a write or a flush, so that other files would not help.</summary>
     public bool IsSystemFailure { get; init; }
 
+    /// <summary>The row of the log that is damaged or missing; 0 for another cause.</summary>
+    public long Position { get; init; }
+
     /// <summary>Whether the operating system has failed a read. The content is unknown then, and may be intact.</summary>
     public bool IsReadError { get; init; }
 }

@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Cluster.Tests.Clustering;
+using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
@@ -47,9 +49,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         async Task ReplaceAllAsync(SiloVersion version)
         {
-            foreach (var silo in cluster.Silos)
+            for (int index = 0; index < cluster.Silos.Count; index++)
             {
-                await ReplaceAsync(silo, version, load);
+                await ChangeVersionAsync(cluster, index, version, load);
                 await holder.WaitUntilAllWriteAsync();
                 if (mode == ClusterMode.LogGrain)
                     await LogGrainTerms.FindWriterAsync(cluster.Silos);
@@ -113,15 +115,48 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.True((await client.CreateAsync("/by-the-released-server", null)).IsOk);
     }
 
-    [Fact]
-    public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes() =>
-        output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current));
+    [Theory]
+    [InlineData("false")]
+    [InlineData("true")]
+    public async Task Standalone_upgrade_keeps_sessions_and_a_backup_returns_the_data(string hasValueFiles)
+    {
+        var release = await ReleasedVersion.LatestAsync();
+        var released = release.Silo.With("--value-files", hasValueFiles);
+        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
+        var silo = cluster.Silos[0];
+        await using (var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) }))
+        {
+            await LargeRows.WriteAsync(cluster.EndPoints[0]);
+            await ReplaceAsync(silo, SiloVersion.Current, load);
+            output.WriteLine(await load.VerifyAsync());
+        }
+        await using (var client = await cluster.ConnectAsync(0))
+            Assert.True((await client.CreateAsync("/upgraded", null)).IsOk);
+        Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
+
+        await ExpectRejectionAsync(silo, released);
+        using var files = new TemporaryDirectory();
+        Assert.Equal(0, (await ToolRun.RunAsync("", "backup", files.Combine("backup"), "--data-dir", silo.DataDirectory)).ExitCode);
+        Directory.Delete(silo.DataDirectory, recursive: true);
+        var restore = release.Tool;
+        string[] arguments = ["restore", files.Combine("backup"), "--data-dir", silo.DataDirectory, "--wait", "0"];
+        Array.ForEach(arguments, restore.ArgumentList.Add);
+        await ClientProgram.RunAsync(restore, "dotnet-sdk-11.0", Wait.Timeout);
+        await silo.StartAgainAsync();
+        Assert.Contains("upgraded", await silo.ListAsync());
+    }
 
     [Fact]
-    public async Task Upgrade_and_downgrade_with_value_files_keep_sessions_and_writes()
+    public async Task Released_leader_transfers_its_data_to_a_new_server()
     {
-        var released = (await ReleasedVersion.LatestAsync()).Silo.With("--value-files", "true");
-        output.WriteLine(await UpgradeStandaloneAndBackAsync(released, SiloVersion.Current.With("--value-files", "true")));
+        await using var ensemble = await EnsembleCluster.StartAsync((await ReleasedVersion.LatestAsync()).Cluster);
+        await using var load = await WriteLoad.StartAsync(ensemble, new LoadOptions { SessionTimeout = s_sessionTimeout });
+
+        await ensemble.ReplaceFolderAsync(index: 2, SiloVersion.Current);
+
+        await ensemble.Silos[2].ExpectOutputAsync("Installed the checkpoint");
+        await load.WaitUntilAllWriteAsync();
+        output.WriteLine(await load.VerifyAsync());
     }
 
     [Theory]
@@ -156,18 +191,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await ExpectEventAsync(cluster, "/subscribed", recorder);
         if (mode.HasDatabase)
             await LogGrainTerms.FindWriterAsync(cluster.Silos);
-        await ReplaceAsync(cluster.Silos[0], released, load);
+        await ChangeVersionAsync(cluster, index: 0, released, load);
         output.WriteLine(await load.VerifyAsync());
-    }
-
-    private static async Task<string> UpgradeStandaloneAndBackAsync(SiloVersion released, SiloVersion current)
-    {
-        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
-        await ReplaceAsync(cluster.Silos[0], current, load);
-        await LargeRows.WriteAsync(cluster.EndPoints[0]);
-        await ReplaceAsync(cluster.Silos[0], released, load);
-        return await load.VerifyAsync();
     }
 
     internal static async Task ReplaceAsync(SiloProcess silo, SiloVersion version, WriteLoad load)
@@ -176,6 +201,31 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         silo.Version = version;
         await silo.StartAgainAsync();
         await load.WaitUntilAllWriteAsync();
+    }
+
+    // The released version cannot open a converted folder, so its server receives the data of the others.
+    private static async Task ChangeVersionAsync(ITestCluster cluster, int index, SiloVersion version, WriteLoad load)
+    {
+        if (cluster is not EnsembleCluster ensemble || version == SiloVersion.Current)
+        {
+            await ReplaceAsync(cluster.Silos[index], version, load);
+            return;
+        }
+        await ensemble.ReplaceFolderAsync(index, version);
+        await load.WaitUntilAllWriteAsync();
+    }
+
+    private static async Task ExpectRejectionAsync(SiloProcess silo, SiloVersion released)
+    {
+        var before = ReadFiles();
+        silo.Version = released;
+        silo.LaunchAgain();
+        Assert.NotEqual(0, await silo.WaitForExitAsync(s_maxStop));
+        Assert.Contains("has format 4 of a newer version", silo.StandardError);
+        Assert.Equal(before, ReadFiles());
+
+        List<(string, string)> ReadFiles() => [.. Directory.GetFiles(silo.DataDirectory, "*", SearchOption.AllDirectories).Order()
+            .Select(static path => (path, Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))))];
     }
 
     // Until a silo has activated the grain again, a change is reported only as a gap.

@@ -107,7 +107,6 @@ def ensemble() -> None:
     follow(START)
     check_console()
     check_exposure([2888, 8080, 11111])
-    expect_equal("", read_variable("COORDINATION_VALUE_FILES"))
     follow("rm --stop")
     follow("volume rm")
     run("docker compose up -d --no-recreate")
@@ -182,7 +181,6 @@ def upgrade_ensemble() -> None:
     follow("rebalance")
     expect_equal("kept", tool("get /released"))
     expect_equal(certificate, read_certificate())
-    expect_equal("", read_variable("COORDINATION_VALUE_FILES"))
     check_console()
     check_exposure([2888, 8080, 11111])
 

@@ -1,18 +1,17 @@
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Storage.Tests;
 
 public sealed class AppendTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private SqliteLog _log = null!;
+    private SegmentLog _log = null!;
 
     private string LogPath => _folder.File("log.db");
 
     public ValueTask InitializeAsync()
     {
-        SqliteLog.Create(LogPath, Guid.NewGuid());
-        _log = SqliteLog.Open(LogPath);
+        _log = TestLog.Create(LogPath);
         return ValueTask.CompletedTask;
     }
 
@@ -123,7 +122,7 @@ public sealed class AppendTests : IAsyncLifetime
         await _log.DisposeAsync();
         Assert.Equal([LogPath], Directory.GetFiles(_folder.Path));
 
-        _log = SqliteLog.Open(LogPath);
+        _log = TestLog.Open(LogPath);
         Assert.Equal(incarnation, _log.Incarnation);
         Assert.Equal(tail, await _log.ReadTailAsync(default));
         Assert.Equal(before, (await _log.ReadAllAsync()).Describe());
@@ -140,9 +139,8 @@ public sealed class AppendTests : IAsyncLifetime
         {
             tail = await _log.AppendRowsAsync(tail, 37);
             using var copy = new TempFolder();
-            File.Copy(LogPath, copy.File("log.db"));
-            File.Copy(LogPath + "-wal", copy.File("log.db-wal"));
-            await using var killed = SqliteLog.Open(copy.File("log.db"));
+            DataFiles.Copy(_folder.Path, copy.Path);
+            await using var killed = TestLog.Open(copy.File("log.db"));
             Assert.Equal(tail, await killed.ReadTailAsync(default));
             Assert.Equal(tail.Position, (await killed.ReadAllAsync()).Count);
             await killed.AppendAsync(tail, "and on it goes");

@@ -86,7 +86,7 @@ public abstract class CompareAndAppendTests
         return won;
     }
 
-    // On a slow disk, a writer can wait for another for longer than the busy timeout of SQLite.
+    // On a slow disk, a writer can wait for another for longer than its timeout.
     private static async Task<bool> AppendAsync(ILog log, List<LogRow> rows, LogTail tail)
     {
         for (var waited = Stopwatch.StartNew(); ;)

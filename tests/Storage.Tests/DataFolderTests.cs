@@ -104,7 +104,8 @@ public sealed class DataFolderTests : IDisposable
         await using (Open())
         {
         }
-        LogRows.ExecuteOnFile(Path.Combine(Folder, name), "PRAGMA user_version = 99");
+        // The last byte of the user version in SQLite's header.
+        DataFiles.Write(Path.Combine(Folder, name), 63, [99]);
         ExpectRejectedUnchanged("has format 99 of a newer version");
     }
 
@@ -145,11 +146,28 @@ public sealed class DataFolderTests : IDisposable
         ExpectRejectedUnchanged("are missing, but reminders.db shows that the folder had data");
     }
 
-    [Theory]
-    [InlineData("log.db")]
-    [InlineData("checkpoint.db")]
-    public async Task Truncated_file_is_rejected_unchanged(string name)
+    [Fact]
+    public async Task Folder_with_only_segments_is_rejected_unchanged()
     {
+        await using (var folder = Open())
+            await folder.Log.AppendAsync(default, "one");
+        File.Delete(Path.Combine(Folder, "log.db"));
+        File.Delete(Path.Combine(Folder, "checkpoint.db"));
+        ExpectRejectedUnchanged("contains segments-");
+    }
+
+    [Fact]
+    public async Task New_folder_stays_small()
+    {
+        await using var folder = Open();
+        await folder.Log.AppendRowsAsync(default, 300, bodyLength: 1000);
+        Assert.InRange((await folder.MeasureAsync(default)).DataBytes, 300_000, 1 << 20);
+    }
+
+    [Fact]
+    public async Task Truncated_checkpoint_is_rejected_unchanged()
+    {
+        const string name = "checkpoint.db";
         await using (var folder = Open())
             await folder.Log.AppendAsync(default, "one");
         using (var file = File.OpenWrite(Path.Combine(Folder, name)))
@@ -169,7 +187,8 @@ public sealed class DataFolderTests : IDisposable
         await using (Open())
         {
         }
-        File.Copy(Path.Combine(other, name), Path.Combine(Folder, name), overwrite: true);
+        File.Delete(Path.Combine(other, name == "log.db" ? "checkpoint.db" : "log.db"));
+        DataFiles.Copy(other, Folder);
         ExpectRejectedUnchanged("belongs to a different log");
     }
 
@@ -178,13 +197,14 @@ public sealed class DataFolderTests : IDisposable
     {
         await using (var folder = Open())
             await folder.Log.AppendAsync(default, "one");
-        File.Copy(Path.Combine(Folder, "log.db"), _temp.File("older.db"));
+        DataFiles.Copy(Folder, _temp.File("older"));
+        File.Delete(_temp.File("older/checkpoint.db"));
         await using (var folder = Open())
         {
             var tail = await folder.Log.ReadTailAsync(default);
             await FoldAsync(folder, await folder.Log.AppendAsync(tail, "two"));
         }
-        File.Copy(_temp.File("older.db"), Path.Combine(Folder, "log.db"), overwrite: true);
+        DataFiles.Copy(_temp.File("older"), Folder);
         ExpectRejectedUnchanged("the log ends at position 1");
     }
 
@@ -260,8 +280,8 @@ public sealed class DataFolderTests : IDisposable
         await using (Open())
         {
         }
-        File.SetUnixFileMode(Path.Combine(Folder, "log.db"), UnixFileMode.UserRead);
-        FilePermissions.Enforce(() => ExpectRejected("log.db"));
+        File.SetUnixFileMode(DataFiles.Segments(Folder)[0], UnixFileMode.UserRead);
+        FilePermissions.Enforce(() => ExpectRejected(".segment cannot be opened"));
         File.SetUnixFileMode(Folder, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         FilePermissions.Enforce(() => ExpectRejected(""));
         File.SetUnixFileMode(Folder, UnixFileMode.UserRead | UnixFileMode.UserExecute | UnixFileMode.UserWrite);

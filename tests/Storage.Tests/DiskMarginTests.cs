@@ -320,7 +320,7 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     {
     }
 
-    void IFolderSpace.ReturnUnused(long maxCopied) => _trimmed = 0;
+    void IFolderSpace.ReturnUnused() => _trimmed = 0;
 
     long ILogCleaner.MeasurePendingDeletions() => _pendingDeletions;
 

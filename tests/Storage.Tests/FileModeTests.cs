@@ -1,7 +1,9 @@
 using System.Runtime.Versioning;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Tests.OldFolders;
 
 namespace Coordination.Storage.Tests;
 
@@ -21,7 +23,8 @@ public sealed class FileModeTests : IDisposable
         await using var folder = Open(Folder);
         await folder.Log.AppendAsync(default(LogTail), "row");
         CheckpointFile.Copy(Path.Combine(Folder, CheckpointFile.Name), Path.Combine(Folder, "copy"), default);
-        ExpectPrivate("lock", "log.db", "log.db-wal", "log.db-shm", "checkpoint.db", "copy");
+        ExpectPrivate("lock", "log.db", "checkpoint.db", "checkpoint.db-wal", "checkpoint.db-shm", "copy");
+        ExpectPrivate([DataFiles.Bounds(Folder), .. DataFiles.Segments(Folder)]);
     }
 
     [LinuxFact]
@@ -63,6 +66,17 @@ public sealed class FileModeTests : IDisposable
         await Open(received).DisposeAsync();
         await (await folder.ReplaceFilesAsync(received)).DisposeAsync();
         Assert.All(modes, static file => Assert.Equal(file.Mode, File.GetUnixFileMode(file.Path)));
+    }
+
+    [LinuxFact]
+    public async Task Converted_log_stays_closed_to_a_group_that_could_not_read_the_old_one()
+    {
+        OldFolder.Create(Directory.CreateDirectory(Folder).FullName, LogRows.Chain(default, "one"), checkpoint: 1);
+        File.SetUnixFileMode(Path.Combine(Folder, LogFile.Name), Mode("600"));
+
+        await using var folder = Open(Folder);
+
+        Assert.Equal(Mode("700"), File.GetUnixFileMode(folder.SegmentLog.Folder.Path));
     }
 
     private static DataFolder Open(string path) => DataFolder.Open(path, Genesis.State, Genesis.Znodes());

@@ -144,7 +144,7 @@ public sealed class MarginTransitionTests
             var (saved, unsaved) = (PickBytes() / 4, PickBytes() / 4);
             var scope = MarginRules.ChooseTrim(State, saved, unsaved);
             Check(scope != TrimScope.Saved || saved >= Megabyte, "history goes for nothing");
-            Check(scope != TrimScope.None || saved < MarginRules.MaxNeededGain, "a large history does not yield");
+            Check(scope != TrimScope.None || saved < 16 * Megabyte, "a large history does not yield");
             Check(scope != TrimScope.All || unsaved >= State.Space.Margin / 4, "a backup breaks for a small gain");
             Check(scope != TrimScope.All || State.Phase == CleanupPhase.TrimmingAll, "a backup breaks before the last step");
             bool isConfirmed = State is { HaveFiguresChanged: true, FailedProbe: not null };

@@ -1,17 +1,16 @@
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Storage.Tests;
 
 public sealed class ReadTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private SqliteLog _log = null!;
+    private SegmentLog _log = null!;
     private LogTail _tail;
 
     public async ValueTask InitializeAsync()
     {
-        SqliteLog.Create(_folder.File("log.db"), Guid.NewGuid());
-        _log = SqliteLog.Open(_folder.File("log.db"));
+        _log = TestLog.Create(_folder.File("log.db"), TestLog.SmallSegments);
         _tail = await _log.AppendRowsAsync(default, 1000);
     }
 

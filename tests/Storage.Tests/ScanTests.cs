@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Storage.Tests;
@@ -13,21 +14,24 @@ public sealed class ScanTests : IDisposable
 
     [Theory]
     [InlineData(null)]
-    [InlineData("UPDATE log SET body = x'00' WHERE position = 1500")]
-    [InlineData("UPDATE log SET last_zxid = last_zxid + 1 WHERE position = 1024")]
-    [InlineData("DELETE FROM log WHERE position = 1025")]
-    [InlineData("DELETE FROM log WHERE position = 2100")]
-    [InlineData("UPDATE state SET forgotten_position = 5000")]
-    [InlineData("UPDATE state SET confirmed_position = 5000")]
-    [InlineData("UPDATE state SET incarnation = zeroblob(16)")]
+    [InlineData("body")]
+    [InlineData("vote")]
+    [InlineData("missing segment")]
+    [InlineData("older segment")]
+    [InlineData("bounds")]
+    [InlineData("log.db")]
     public async Task Log_scan_finds_damage_and_tolerates_trimming(string? damage)
     {
         await using var folder = Open();
         List<LogRow> rows = [LogRows.After(default, "row")];
         while (rows.Count < 2100)
-            rows.Add(LogRows.After(rows[^1].AsTail(), "row"));
-        folder.SqliteLog.Replace(rows, default, raft: null);
-        var scan = new LogScan(folder, through: rows.Count);
+            rows.Add(LogRows.After(rows[^1].AsTail(), $"<row {rows.Count + 1}>"));
+        folder.SegmentLog.Replace(rows, default, raft: null);
+        string last = folder.SegmentLog.View.Last.File.Path;
+        byte[] older = DataFiles.Read(last);
+        folder.SegmentLog.Replace([], default, new RaftRow(1, 1) { Ensemble = "<vote>" });
+        folder.SegmentLog.Replace([LogRows.After(rows[^1].AsTail(), "last")], rows[^1].AsTail(), raft: null);
+        var scan = new LogScan(folder.SegmentLog, through: rows.Count);
         if (damage is null)
         {
             Assert.False(scan.Step(default));
@@ -35,7 +39,12 @@ public sealed class ScanTests : IDisposable
             Assert.True(scan.Step(default));
             return;
         }
-        LogRows.ExecuteOnFile(_temp.File(LogFile.Name), damage);
+        if (damage is "body" or "vote")
+            DataFiles.DamageLog(_temp.Path, damage == "body" ? "<row 1500>" : "<vote>");
+        else if (damage == "older segment")
+            DataFiles.Write(last, 0, older);
+        else
+            File.Delete(damage switch { "bounds" => DataFiles.Bounds(_temp.Path), "log.db" => _temp.File(damage), _ => last });
         ExpectDamage(() => Complete(() => scan.Step(default)));
     }
 
@@ -83,7 +92,7 @@ public sealed class ScanTests : IDisposable
         }
         ExpectDamage(() => Open());
         await using var opened = DataFolder.TryOpenWithoutCheckpoint(_temp.Path);
-        Assert.Equal(3, opened!.SqliteLog.ReadTail().Position);
+        Assert.Equal(3, opened!.SegmentLog.ReadTail().Position);
     }
 
     [Fact]

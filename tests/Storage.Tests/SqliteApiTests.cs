@@ -38,28 +38,4 @@ public sealed class SqliteApiTests : IDisposable
         Assert.True(File.Exists($"{_database.Path}-wal"));
         Assert.Equal("中", _database.QueryText("SELECT substr('é中文', 2, 1)"));
     }
-
-    [Theory]
-    [InlineData("PRAGMA synchronous = 1", "synchronous = 1")]
-    [InlineData("PRAGMA journal_mode = DELETE", "no open WAL")]
-    public void Writes_are_gathered_only_for_a_synced_WAL(string change, string finding)
-    {
-        _ = new GatheredWrites(_database);
-        _database.Execute(change);
-
-        AssertNotGathered(finding);
-    }
-
-    [Fact]
-    public void Writes_are_not_gathered_without_powersafe_overwrite()
-    {
-        const int SetPowersafeOverwrite = 13;
-        int isOn = 0;
-        Sqlite.Native.SqliteApi.sqlite3_file_control(_database.Handle, schema: 0, SetPowersafeOverwrite, ref isOn);
-
-        AssertNotGathered("no powersafe overwrite");
-    }
-
-    private void AssertNotGathered(string finding) =>
-        Assert.Contains(finding, Assert.Throws<PlatformNotSupportedException>(() => new GatheredWrites(_database)).Message);
 }

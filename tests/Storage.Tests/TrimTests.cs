@@ -1,18 +1,17 @@
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Storage.Tests;
 
 public sealed class TrimTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private SqliteLog _log = null!;
+    private SegmentLog _log = null!;
 
     private string LogPath => _folder.File("log.db");
 
     public ValueTask InitializeAsync()
     {
-        SqliteLog.Create(LogPath, Guid.NewGuid());
-        _log = SqliteLog.Open(LogPath, walLimitPages: 64);
+        _log = TestLog.Create(LogPath, TestLog.SmallSegments);
         return ValueTask.CompletedTask;
     }
 
@@ -23,28 +22,15 @@ public sealed class TrimTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Trim_deletes_a_bounded_number_of_rows()
+    public async Task Trim_deletes_exactly_the_earlier_rows()
     {
         await _log.AppendRowsAsync(default, 1000);
-        Assert.True(await _log.TrimAsync(601, default));
-        Assert.Equal(257, await _log.ReadFirstPositionAsync(default));
-        Assert.True(await _log.TrimAsync(601, default));
         Assert.False(await _log.TrimAsync(601, default));
         Assert.Equal(601, await _log.ReadFirstPositionAsync(default));
         Assert.False(await _log.TrimAsync(601, default));
         Assert.False(await _log.TrimAsync(1, default));
         Assert.False(await _log.TrimAsync(-5, default));
         Assert.Equal(601, await _log.ReadFirstPositionAsync(default));
-    }
-
-    [Fact]
-    public async Task Trim_deletes_a_bounded_number_of_bytes()
-    {
-        await _log.AppendRowsAsync(default, 20, bodyLength: 300_000);
-        Assert.True(await _log.TrimAsync(19, default));
-        Assert.Equal(15, await _log.ReadFirstPositionAsync(default));
-        await _log.TrimAllAsync(19);
-        Assert.Equal(19, await _log.ReadFirstPositionAsync(default));
     }
 
     [Fact]
@@ -56,7 +42,7 @@ public sealed class TrimTests : IAsyncLifetime
         Assert.Equal(tail, await _log.ReadTailAsync(default));
 
         await _log.DisposeAsync();
-        _log = SqliteLog.Open(LogPath);
+        _log = TestLog.Open(LogPath);
         Assert.Equal(10, await _log.ReadFirstPositionAsync(default));
         await _log.AppendAsync(tail, "and on it goes");
         Assert.Single(await _log.ReadAllAsync(tail));
@@ -78,22 +64,6 @@ public sealed class TrimTests : IAsyncLifetime
         await _log.AppendRowsAsync(first.AsTail(), 20);
         await _log.TrimAllAsync(11);
         await Assert.ThrowsAsync<LogHistoryChangedException>(async () => await _log.AppendAsync(first, default));
-    }
-
-    [Trait("Length", "long")]
-    [Fact]
-    public async Task Space_of_trimmed_rows_is_reused()
-    {
-        var tail = await _log.AppendRowsAsync(default, 400, bodyLength: 10_000);
-        for (int round = 0; round < 10; round++)
-        {
-            await _log.TrimAllAsync(tail.Position - 199);
-            tail = await _log.AppendRowsAsync(tail, 200, bodyLength: 10_000);
-        }
-        await _log.DisposeAsync();
-        Assert.InRange(new FileInfo(LogPath).Length, 4_000_000, 6_000_000);
-        _log = SqliteLog.Open(LogPath);
-        Assert.Equal(tail, await _log.ReadTailAsync(default));
     }
 
     [Trait("Length", "long")]

@@ -13,8 +13,11 @@ public enum FileCalls
 /// <summary>Injects disk errors into the processes that run with <see cref="Environment"/>.</summary>
 public sealed class FaultInjection : IDisposable
 {
-    /// <summary>The pattern of log.db with its companion files.</summary>
-    public const string Log = "*/log.db*";
+    /// <summary>The pattern of log.db with its segments.</summary>
+    public const string Log = "*/@(log.db*|segments-*)";
+
+    /// <summary>The pattern of the segments alone.</summary>
+    public const string Segments = "*.segment";
 
     /// <summary>The pattern of checkpoint.db with its companion files.</summary>
     public const string Checkpoint = "*/checkpoint.db*";
@@ -62,8 +65,8 @@ public sealed class FaultInjection : IDisposable
     /// <summary>Makes writes to the log fail, because no space is left.</summary>
     public void FillDisk() => Control(FileCalls.Write, NoSpaceLeft, Log, All, 0);
 
-    /// <summary>Makes writes to the log fail, because the disk quota is exceeded.</summary>
-    public void ExceedQuota() => Control(FileCalls.Write, QuotaExceeded, Log, All, 0);
+    /// <summary>Makes writes to the matching files fail, because the disk quota is exceeded.</summary>
+    public void ExceedQuota(string pattern) => Control(FileCalls.Write, QuotaExceeded, pattern, All, 0);
 
     /// <summary>Makes writes to the matching files fail, because no space is left.</summary>
     public void FillDiskOf(string pattern) => Control(FileCalls.Write, NoSpaceLeft, pattern, All, 0);

@@ -11,9 +11,7 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
     private readonly TemporaryDirectory _files = new();
     private SiloProcess _silo = null!;
 
-    private string[] ValueFiles => Directory.GetFiles(_silo.DataDirectory, "log.db-values-*");
-
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+    public async ValueTask InitializeAsync() => _silo = await BackupSilo.StartProcessAsync();
 
     public async ValueTask DisposeAsync()
     {
@@ -21,18 +19,14 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         _files.Dispose();
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Data_folder_is_backed_up_while_its_silo_runs_and_after_a_kill(bool hasReferences)
+    [Fact]
+    public async Task Data_folder_is_backed_up_while_its_silo_runs_and_after_a_kill()
     {
-        await StartAsync(hasReferences);
         await CreateAsync(_silo.HostAndPort, "/a", "running"u8.ToArray());
         await CheckAsync("running");
         await using (var client = await ConnectAsync(_silo.HostAndPort))
             Assert.True((await client.SetDataAsync("/a", "killed"u8.ToArray())).IsOk);
         await _silo.KillAsync();
-        Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string[] before = Contents();
         await CheckAsync("killed");
         Assert.Equal(before, Contents());
@@ -51,18 +45,16 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         // A reader deletes an empty WAL, which a silo leaves if it is killed before its first checkpoint.
         string[] Contents() =>
         [
-            .. Directory.GetFiles(_silo.DataDirectory).Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal))
+            .. Directory.GetFiles(_silo.DataDirectory, "*", SearchOption.AllDirectories)
+                .Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal))
                 .Where(static file => !file.EndsWith("-wal", StringComparison.Ordinal) || new FileInfo(file).Length > 0).Order()
                 .Select(static file => $"{file} {Convert.ToHexString(File.ReadAllBytes(file))}"),
         ];
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Later_writes_are_restored_from_the_log_of_a_stopped_silo(bool hasReferences)
+    [Fact]
+    public async Task Later_writes_are_restored_from_the_log_of_a_stopped_silo()
     {
-        await StartAsync(hasReferences);
         await CreateAsync(_silo.HostAndPort, "/kept");
         string file = _files.Combine("file");
         await BackupSilo.RunAsync(_silo.HostAndPort, "backup", file);
@@ -72,7 +64,6 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         string later = _files.Combine("later");
         await BackupSilo.RunAsync(_silo.HostAndPort, "backup", later);
         await _silo.KillAsync();
-        Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string restored = _files.Combine("data");
         Expect(0, await ToolRun.RunAsync(
             "", "restore", file, "--data-dir", restored, "--log", _silo.DataDirectory, "--until", zxid, "--wait", "0"));
@@ -96,35 +87,23 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
     [Fact]
     public async Task Damaged_history_is_a_finding_and_a_new_backup_has_all_writes()
     {
-        await StartAsync(hasReferences: true);
         await CreateAsync(_silo.HostAndPort, "/a", "intact"u8.ToArray());
-        // A start verifies the first and the last rows, and a stop completes the checkpoint.
+        // A start verifies the last frame, and a stop completes the checkpoint.
         await CreateAsync(_silo.HostAndPort, [.. Enumerable.Range(0, 20).Select(static i => $"/later-{i}")]);
         Assert.Equal(0, await _silo.TerminateAsync(Wait.Timeout));
-        string file = Assert.Single(ValueFiles);
-        byte[] content = await File.ReadAllBytesAsync(file);
-        content[content.AsSpan().IndexOf("intact"u8)] ^= 1;
-        await File.WriteAllBytesAsync(file, content);
+        string file = DataFiles.DamageLog(_silo.DataDirectory, "intact");
         await _silo.StartAgainAsync();
 
         var history = await ToolRun.RunAsync(_silo.HostAndPort, ["history", "/a", .. BackupSilo.Superuser]);
 
         Assert.NotEqual(0, history.ExitCode);
         await Wait.UntilAsync(async () => (await FourLetterWord.AskAsync(_silo.ClientEndPoint, "diag", Wait.Timeout))
-            .Contains($"{Path.GetFileName(file)} does not match", StringComparison.Ordinal));
+            .Contains($"{Path.GetFileName(file)}: the row at", StringComparison.Ordinal));
         await BackupSilo.RunAsync(_silo.HostAndPort, "backup", _files.Combine("file"));
         await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"), "--wait", "0");
         await using var restored = await BackupSilo.StartInAsync(_files.Combine("data"));
         Assert.Equal("/a intact\n", await ReadAsync(restored.ConnectionString, "/a"));
     }
-
-    private async Task StartAsync(bool hasReferences) => _silo = !hasReferences
-        ? await BackupSilo.StartProcessAsync()
-        : await SiloProcess.StartAsync(new SiloOptions
-        {
-            Arguments = [.. BackupSilo.Option, "--value-files", "true"],
-            Environment = new Dictionary<string, string> { ["COORDINATION_TEST_VALUE_FILES"] = $"{256 << 10}" },
-        });
 
     [GeneratedRegex("\"czxid\": \"(0x[0-9a-f]+)\"")]
     private static partial Regex Zxid();

@@ -124,7 +124,7 @@ internal sealed class CheckpointSender(
     {
         int server = header.To.Server;
         // A log always contains the last row of its checkpoint.
-        var start = (header.Term == 0 ? default(LogTail) : source.SqliteLog.ReadTailAt(Math.Max(0, copied.Position - 1)))
+        var start = (header.Term == 0 ? default(LogTail) : source.SegmentLog.ReadTailAt(Math.Max(0, copied.Position - 1)))
             ?? throw new IOException("the log was trimmed meanwhile");
         var (frames, peer) = handshakes.ConnectAsync(addressesOf(server), Purpose.Transfer, stopping).GetAwaiter().GetResult();
         using var connection = new TransferConnection(frames, stopping);
@@ -147,7 +147,7 @@ internal sealed class CheckpointSender(
             return;
         }
         var (last, state) = WaitForCommitted(header.Term);
-        SendRows(connection, source.SqliteLog.Read(start, last.Position, stopping), header.Term);
+        SendRows(connection, source.SegmentLog.Read(start, last.Position, stopping), header.Term);
         connection.Write(buffer =>
         {
             buffer.WriteBool(false);

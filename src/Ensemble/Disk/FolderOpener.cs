@@ -2,8 +2,9 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
 
 namespace Coordination.Ensemble.Disk;
 
@@ -12,18 +13,17 @@ namespace Coordination.Ensemble.Disk;
 /// leader would count the old confirmation of a row, and die, and this member would elect a leader without that row. A log that
 /// cannot be opened changes nothing: see <see cref="Suspension"/>.</remarks>
 /// <param name="open">Opens or creates the data folder.</param>
-/// <param name="valueFiles">The options that <paramref name="open"/> uses.</param>
-internal sealed class FolderOpener(
-    string path, int server, Func<DataFolder> open, FolderHealth health, MemberLogger log, ValueFileOptions? valueFiles = null)
+internal sealed class FolderOpener(string path, int server, Func<DataFolder> open, FolderHealth health, MemberLogger log)
 {
     /// <summary>Reads every byte of the files of a closed folder.</summary>
     /// <returns>The cause of the first error; null if there is none.</returns>
     public static string? FindReadError(string path, CancellationToken cancellationToken)
     {
-        List<string> values;
+        List<string> rows;
         try
         {
-            values = ValueFileNames.List(path);
+            var segments = SegmentFolder.List(path).SelectMany(name => Directory.GetFiles(Path.Combine(path, name)));
+            rows = [.. segments.Select(file => Path.GetRelativePath(path, file)), .. ValueFileNames.List(path)];
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -31,7 +31,7 @@ internal sealed class FolderOpener(
         }
         byte[] buffer = new byte[1 << 16];
         foreach (string name in (string[])
-            [MemberFile.Name, LogFile.Name, $"{LogFile.Name}-wal", CheckpointFile.Name, $"{CheckpointFile.Name}-wal", .. values])
+            [MemberFile.Name, LogFile.Name, $"{LogFile.Name}-wal", CheckpointFile.Name, $"{CheckpointFile.Name}-wal", .. rows])
         {
             try
             {
@@ -107,7 +107,7 @@ internal sealed class FolderOpener(
         }
         catch (Exception failure) when (DiskDamage.IsCauseOf(failure))
         {
-            if (DataFolder.TryOpenWithoutCheckpoint(path, valueFiles) is not { } folder)
+            if (DataFolder.TryOpenWithoutCheckpoint(path) is not { } folder)
                 throw;
             health.Found(Damage.Checkpoint, failure.Message);
             log.Damaged(failure.Message);

@@ -3,7 +3,8 @@ using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Ensemble.Disk;
 
@@ -43,9 +44,9 @@ internal sealed class FolderRecovery
     public IEnumerable<int> Others => Ensemble.Servers
         .Where(server => !_folders.Folders.Any(folder => folder.Raft!.Folder == server.Folder)).Select(static server => server.Id);
 
-    /// <summary>Closes all folders, and converts the chosen one in one transaction.</summary>
+    /// <summary>Closes all folders, and converts the chosen one in one frame.</summary>
     /// <param name="rows">The rows that continue <see cref="Tail"/> in a new epoch.</param>
-    /// <param name="allowsFounding">Whether the folder gets a <see cref="FoundingPermit"/>.</param>
+    /// <param name="allowsFounding">Whether the folder gets <see cref="LogState.AllowsFounding"/>.</param>
     /// <exception cref="DataFolderException">A server has started meanwhile.</exception>
     public async Task CompleteAsync(IReadOnlyList<LogRow> rows, bool allowsFounding)
     {
@@ -54,7 +55,8 @@ internal sealed class FolderRecovery
         CheckStopped();
         _folders.Dispose();
         IncomingFiles.Complete(path);
-        await using var log = SqliteLog.Open(Path.Combine(path, LogFile.Name));
+        LogConversion.RunIfNeeded(path, usesCheckpoint: false, LogOptions.Default);
+        await using var log = SegmentLog.Open(Path.Combine(path, LogFile.Name));
         try
         {
             log.TakeOver();

@@ -1,6 +1,7 @@
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Storage;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Ensemble.Disk;
@@ -26,7 +27,7 @@ internal sealed class FolderVerifier(MemberFolder folder, FolderHealth health, C
     /// <returns>Whether it is intact.</returns>
     public bool VerifyLog(FolderFiles files, TimeSpan pause, BackgroundTask? task = null)
     {
-        var scan = new LogScan(files.Folder, folder.Commit);
+        var scan = new LogScan(files.Folder.SegmentLog, folder.Commit);
         return Verify(files, Damage.Log, () => scan.Step(stopping), pause, task);
     }
 

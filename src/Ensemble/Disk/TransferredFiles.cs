@@ -3,8 +3,7 @@ using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Protocol;
 using Coordination.Storage;
-using Coordination.Storage.Backups;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Ensemble.Disk;
 
@@ -35,7 +34,8 @@ internal static class TransferredFiles
         if (rows.Count == 0)
             throw new MalformedRecordException("the transfer contains no row");
         admit(MeasureRoom(rows));
-        LogFile.Create(Path.Combine(path, LogFile.Name), header.Incarnation, new LogStart(header.Start, rows[0]), header.TicketKey);
+        var file = LogFile.New(header.Incarnation, header.TicketKey);
+        SegmentLog.Create(Path.Combine(path, LogFile.Name), file, new LogStart(header.Start, rows[0]));
         var tail = rows[0].AsTail();
         rows.RemoveAt(0);
         ReceivedFolder.Write(path, received =>
@@ -43,7 +43,7 @@ internal static class TransferredFiles
             while (state is null)
             {
                 admit(MeasureRoom(rows));
-                received.SqliteLog.Replace(rows, tail, raft: null);
+                received.SegmentLog.Replace(rows, tail, raft: null);
                 tail = rows.Count > 0 ? rows[^1].AsTail() : tail;
                 rows = ReadRows(connection, tail, out state);
             }
@@ -51,8 +51,7 @@ internal static class TransferredFiles
         return new ReceivedCheckpoint(tail, state!, path);
     }
 
-    // A row is in the WAL and in log.db.
-    private static long MeasureRoom(List<LogRow> rows) => 2 * rows.Sum(static row => (long)row.Body.Length);
+    private static long MeasureRoom(List<LogRow> rows) => FrameWriter.Measure(rows, stateLength: 0);
 
     /// <summary>Reads a frame with rows, or the last one, which has the state.</summary>
     private static List<LogRow> ReadRows(TransferConnection connection, LogTail tail, out EnsembleState? state)

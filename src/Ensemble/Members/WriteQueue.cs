@@ -8,7 +8,7 @@ namespace Coordination.Ensemble.Members;
 /// <summary>Combines the writes that Raft requests while the disk is busy into one transaction.</summary>
 internal sealed class WriteQueue(IMemberDisk disk, MemberLog log, StoredState stored, FlushTimer flushes)
 {
-    // Storing the commit position costs a page. Until it is stored, a start reads the rows after the earlier one into memory.
+    // The commit position is stored with all servers. Until it is stored, a start reads the rows after the earlier one into memory.
     private const int MaxUnstoredRows = 64;
     private const int MaxUnstoredBytes = 1 << 20;
 

@@ -49,7 +49,7 @@ internal sealed class FolderSet : ILogSource, IDisposable
                 string? damage;
                 try
                 {
-                    damage = set.Add(path, needsCheckpoint, cancellationToken).Damage;
+                    damage = set.Add(path, needsCheckpoint, isAlone: paths.Count == 1, cancellationToken).Damage;
                 }
                 catch (Exception failure) when (paths.Count > 1 && DiskDamage.IsCauseOf(failure))
                 {
@@ -91,9 +91,15 @@ internal sealed class FolderSet : ILogSource, IDisposable
         return FolderLog.Of(new StoredMember(member, stored, committed, [.. folder.Read(committed, cancellationToken)]));
     }
 
-    private StoredFolder Add(string path, bool needsCheckpoint, CancellationToken cancellationToken)
+    private StoredFolder Add(string path, bool needsCheckpoint, bool isAlone, CancellationToken cancellationToken)
     {
         var folder = StoredFolder.Open(path, cancellationToken);
+        // The damage can have taken the state of a member, so the folder cannot be compared with the others.
+        if (!isAlone && folder is { Raft: null, Damage: { } damage })
+        {
+            folder.Dispose();
+            throw new LogCorruptException(damage);
+        }
         if (needsCheckpoint && folder.CheckpointFailure is { } failure)
         {
             folder.Dispose();

@@ -4,14 +4,13 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
-using Coordination.Storage.Values;
 
 namespace Coordination.Ensemble.Store;
 
 /// <summary>The data of a member, for one run of its silo. The member continues when the silo ends.</summary>
 internal sealed class EnsembleStore(
     MemberGate gate, MemberFolder folder, FolderFiles files, Administration administration, TimeSpan electionTimeout)
-    : IDataStore, IValueFileStore
+    : IDataStore
 {
     public string Description => files.Folder.Path;
 
@@ -26,8 +25,6 @@ internal sealed class EnsembleStore(
     public Administration Administration => administration;
 
     public ReadOnlyMemory<byte> TicketKey => files.Folder.TicketKey;
-
-    public bool AllowsReferences => files.Folder.AllowsReferences;
 
     /// <summary>The committed servers and silos.</summary>
     public EnsembleState State => gate.Read(static member => member.Log.CommittedState!);
@@ -52,13 +49,9 @@ internal sealed class EnsembleStore(
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken) =>
         files.Folder.MeasureAsync(cancellationToken);
 
-    public DiskSpace? MeasureDisk() => files.Folder.MeasureDisk();
+    public IEnumerable<string> ListFiles() => files.Folder.ListFiles();
 
-    public bool MoveValuesBack()
-    {
-        using (files.Use())
-            return folder.Watch(Messages.Damage.Log, files.Folder.MoveValuesBack);
-    }
+    public DiskSpace? MeasureDisk() => files.Folder.MeasureDisk();
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

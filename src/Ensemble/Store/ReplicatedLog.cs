@@ -3,7 +3,7 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Ensemble.Store;
 
@@ -35,7 +35,7 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     public TimeSpan RequestTimeout =>
         TimeSpan.FromSeconds(5 * Math.Max(1, electionTimeout.TotalSeconds)) + (2 * gate.DiskAllowance);
 
-    private SqliteLog Local => files.Folder.SqliteLog;
+    private SegmentLog Local => files.Folder.SegmentLog;
 
     public async ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken)
     {

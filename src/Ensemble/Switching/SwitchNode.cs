@@ -59,7 +59,7 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
         CancellationToken cancellationToken)
     {
         // The server that bootstraps lists this one with the id in its reports, so that must be the id of its later member.
-        var (folder, _) = new FolderOpener(path, options.Self.Id, open, new FolderHealth(), _log, options.ValueFiles).Open();
+        var (folder, _) = new FolderOpener(path, options.Self.Id, open, new FolderHealth(), _log).Open();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var handshakes = new Handshakes(folder.Id, options.Cluster, options.Tls) { ExpectsZooKeeper = true };
         _member = new SwitchMember(

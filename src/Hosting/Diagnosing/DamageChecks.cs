@@ -1,6 +1,6 @@
 using Coordination.Inspection.Diagnosing;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Hosting.Diagnosing;
 
@@ -9,7 +9,7 @@ internal sealed class DamageChecks(ILog log) : IChecks
 {
     public IEnumerable<Finding> Find(string address)
     {
-        if (log is not SqliteLog { Damage: { } cause })
+        if (log is not SegmentLog { Damage: { } cause })
             yield break;
         yield return Finding.Critical(
             Causes.Damaged, $"The log of {address} is damaged, so the history and restore --log fail at that row.", $"{cause}.",

@@ -4,7 +4,6 @@ using Coordination.Hosting.Options;
 using Coordination.Hosting.Switching;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
-using Coordination.Storage.Values;
 using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Diagnosing;
@@ -28,10 +27,9 @@ internal static class DiagnosisServices
         services.AddChecks<JobMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<JobMonitor>());
         services.AddChecks<CounterMonitor>().AddSingleton<TreeMonitor>();
-        // Such a store is a folder.
-        if (store is IValueFileStore)
+        if (store.ListFiles().Any())
         {
-            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DeletedFileMonitor>(provider, store.Description))
+            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DeletedFileMonitor>(provider, store))
                 .AddSingleton<IChecks>(static provider => provider.GetRequiredService<DeletedFileMonitor>());
         }
         if (mode.Setup.ZooCfg?.File is { DataDir: { } folder } file

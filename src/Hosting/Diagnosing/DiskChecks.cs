@@ -36,8 +36,6 @@ internal sealed class DiskChecks(DiskSpaceMonitor disk, Checkpointer checkpointe
             ? $"The log was trimmed early, and begins at {Utc(reach.Time)} with zxid 0x{reach.Zxid:x}. History and undo reach no "
                 + "further back, and restore --log needs a later backup."
             : $"Below {Megabytes(space.TrimLimit)}, the log is trimmed early, which shortens the history.";
-        if (space.FreedEarly > 0)
-            cost += $" Of the free space, the log needs {Megabytes(space.FreedEarly)} to regain its history.";
         yield return Finding.Warning(
             Causes.LowDiskSpace, $"The disk of {address} is running out of space.",
             $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free; the warning threshold is "

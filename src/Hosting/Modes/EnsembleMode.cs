@@ -69,7 +69,7 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override Type[] ServicesForOrleans => SharedLog.ServicesForOrleans;
 
     protected override ImportTarget ImportTarget =>
-        ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
+        ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options, Setup.Report))) with
         {
             ReceivesDataFromPeers = true,
             Remedy = "run 'coordination migrate import' into one silo after emptying the data folders of all",
@@ -325,7 +325,7 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         try
         {
             return new EnsembleNode(
-                Options.DataDir, () => SiloStore.OpenFolder(Options), listener, ensemble, _health,
+                Options.DataDir, () => SiloStore.OpenFolder(Options, Setup.Report), listener, ensemble, _health,
                 Logging.CreateLogger<EnsembleNode>());
         }
         catch

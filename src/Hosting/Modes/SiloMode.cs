@@ -25,8 +25,6 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
 
     public SampleHistory Samples { get; } = new();
 
-    public ValueFileKeeper ValueFiles { get; } = new();
-
     public HeldPorts HeldPorts { get; } = new();
 
     /// <summary>Null without <c>--replace-zookeeper</c>.</summary>

@@ -24,16 +24,16 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
 
     public override async Task<IDataStore> OpenStoreAsync(CancellationToken cancellationToken)
     {
-        var folder = SiloStore.OpenFolder(Options);
+        var folder = SiloStore.OpenFolder(Options, Setup.Report);
         return await SiloStore.PrepareAsync(folder, () =>
         {
-            if (folder.SqliteLog.ReadRaft() is { HasJoined: true } raft)
+            if (folder.SegmentLog.ReadRaft() is { HasJoined: true } raft)
             {
                 throw new OptionException(
                     $"{folder.Path} is the data folder of server {raft.Server} of an ensemble. Set --ensemble and --server-id, "
                     + "or take it out with 'coordination ensemble recover'");
             }
-            folder.SqliteLog.RevokeFounding();
+            folder.SegmentLog.RevokeFounding();
             return SiloStore.BeginAtAsync(folder, Options.FirstZxid, cancellationToken);
         });
     }

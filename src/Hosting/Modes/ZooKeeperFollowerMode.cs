@@ -7,6 +7,7 @@ using Coordination.Migration.Following;
 using Coordination.Server;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Segments;
 using Coordination.ZooKeeperFrontend.Serving;
 using FindServers = System.Func<
     System.Threading.CancellationToken, System.Threading.Tasks.Task<Coordination.Migration.Following.QuorumServer[]>>;
@@ -110,7 +111,7 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
     }
 
     private DataFolder Open(string folder) =>
-        DataFolder.Open(folder, Genesis.State, Genesis.Znodes(), SiloStore.ValueFilesOf(Options));
+        DataFolder.Open(folder, Genesis.State, Genesis.Znodes(), new LogOptions { Report = Setup.Report });
 
     private async Task<long> ReadZxidAsync(string folder, CancellationToken stop)
     {

@@ -1,13 +1,15 @@
 using Coordination.Hosting.Diagnosing;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
+using Coordination.Storage;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Hosting.Monitoring;
 
 /// <summary>Reports a deleted log or checkpoint. The silo continues with the open file, whose content is lost when it
 /// stops.</summary>
-internal sealed partial class DeletedFileMonitor(string folder, BackgroundTasks tasks, ILogger<DeletedFileMonitor> logger) : IChecks
+internal sealed partial class DeletedFileMonitor(IDataStore store, BackgroundTasks tasks, ILogger<DeletedFileMonitor> logger)
+    : IChecks
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
@@ -22,8 +24,10 @@ internal sealed partial class DeletedFileMonitor(string folder, BackgroundTasks 
     // A backup opens the checkpoint by its name.
     private static string RemedyFor(string path) =>
         "Do not restart the silo yet. Stop the job that has deleted the file, and save the data with 'coordination "
-        + (Path.GetFileName(path) == LogFile.Name ? "backup FILE" : "export / FILE")
+        + (Path.GetFileName(path) == CheckpointFile.Name ? "export / FILE" : "backup FILE")
         + "'. Then load it into a new folder, or replace this server if the others of its ensemble have their files.";
+
+    private static string KindOf(string path) => Path.GetExtension(path) == ".db" ? path : "";
 
     private static bool IsMissing(string path)
     {
@@ -41,13 +45,13 @@ internal sealed partial class DeletedFileMonitor(string folder, BackgroundTasks 
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         var task = tasks.Get("search for deleted files");
-        string[] paths = [Path.Combine(folder, LogFile.Name), Path.Combine(folder, CheckpointFile.Name)];
         string[] missingBefore = [];
         using var timer = new PeriodicTimer(_interval);
         do
         {
             task.Progressed(_interval);
-            string[] missing = Array.FindAll(paths, IsMissing);
+            // One segment stands for all, so that a deleted folder is not reported dozens of times.
+            string[] missing = [.. store.ListFiles().Where(IsMissing).DistinctBy(KindOf)];
             // A file is also missing for a moment while a repair replaces it.
             string[] deleted = [.. missing.Intersect(missingBefore)];
             foreach (string path in deleted.Except(_deleted))

@@ -54,7 +54,6 @@ internal static class EnsembleOptionsReader
             AutoReplace = options[KnownOptions.AutoReplace],
             IgnoresSuccessor = options[KnownOptions.IgnoreSuccessor],
             VerifyRate = options[KnownOptions.VerifyRate],
-            ValueFiles = SiloStore.ValueFilesOf(options),
         };
     }
 

@@ -45,7 +45,7 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
         if (_start is SwitchStart.TakePart or SwitchStart.JoinUnlocked && server.State.Stage < SwitchStage.Importing)
         {
             using var listener = listen(ensemble);
-            _node = new SwitchNode(options.DataDir, () => SiloStore.OpenFolder(options), ensemble, logger)
+            _node = new SwitchNode(options.DataDir, () => SiloStore.OpenFolder(options, server.Report), ensemble, logger)
             {
                 JoinsOnlyBecause = JoinsOnlyBecause,
             };

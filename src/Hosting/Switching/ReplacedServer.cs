@@ -32,6 +32,8 @@ internal sealed class ReplacedServer : IDisposable
         _lateJoin = new LateJoinFile(options.DataDir);
     }
 
+    public Action<string> Report => _report;
+
     public SwitchRules Rules { get; } = new();
 
     public string DataDir { get; }

@@ -5,7 +5,8 @@ using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Hosting.Switching;
 
@@ -76,9 +77,9 @@ internal sealed class SwitchCheck
         string path = Path.Combine(folder, LogFile.Name);
         if (!File.Exists(path) || FolderRestore.IsInterrupted(folder))
             return SiloData.None;
-        using var log = LogFile.Format.OpenUnchanged(path);
-        return RaftTable.Read(log) is { HasJoined: true } ? SiloData.Member
-            : new LogReader(log).ReadTail().Position > 0 ? SiloData.Imported
+        using var log = IStoredLog.Open(folder, FolderLock.IsTaken(folder));
+        return log.ReadRaft() is { HasJoined: true } ? SiloData.Member
+            : log.ReadTail().Position > 0 ? SiloData.Imported
             : SiloData.None;
     }
 
@@ -242,7 +243,7 @@ internal sealed class SwitchCheck
     private void ExpectRoom(long needed)
     {
         string folder = FolderAccess.FindExisting(_options.DataDir);
-        if (DiskSpace.Measure(folder, logFile: null) is { IsKnown: true, Available: var available } && available < needed)
+        if (DiskSpace.Measure(folder) is { IsKnown: true, Available: var available } && available < needed)
         {
             throw new OptionException(
                 $"{folder} has {available >> 20} MB of free space, but the switch needs {needed >> 20} MB. Make room, or name "

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage;
-using Coordination.Storage.Backups;
 
 namespace Coordination.Server.Backups;
 

@@ -29,7 +29,7 @@ internal sealed class CatchUpCheckpoint
         replica ??= await ReplicaLoader.LoadAsync(
             Guid.Empty, new NoRows(), folder.Checkpoint, listener: null, cancellationToken);
         List<ChangeResult> results = [];
-        foreach (var row in folder.SqliteLog.Read(replica.Tail, through, cancellationToken))
+        foreach (var row in folder.SegmentLog.Read(replica.Tail, through, cancellationToken))
         {
             ReplicaLoader.Apply(replica.State, row, results);
             results.Clear();

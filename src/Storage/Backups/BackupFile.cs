@@ -24,13 +24,13 @@ internal sealed class BackupFile(string path, FileStreamOptions options, IReadOn
     private long MeasureAllowance(int bytes)
     {
         string folder = Path.GetDirectoryName(Name)!;
-        var space = DiskSpace.Measure(folder, logFile: null);
+        var space = DiskSpace.Measure(folder);
         // Some file systems always report zero. If the figure is right, the write fails by itself.
         _hasFigures |= space is { IsKnown: true, Available: > 0 };
         if (!_hasFigures)
             return long.MaxValue;
         // Another volume of exactly this size only keeps more space free.
-        bool hasDataFolder = dataFolders.Any(data => DiskSpace.Measure(data, logFile: null).Size == space.Size);
+        bool hasDataFolder = dataFolders.Any(data => DiskSpace.Measure(data).Size == space.Size);
         long kept = MarginRules.FindRoomAfterBackup(space, hasDataFolder);
         if (space.Available - kept >= bytes)
             return Math.Min(space.Available - kept, Math.Max(bytes, BytesPerMeasurement));

@@ -47,19 +47,22 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     private string[] Endings => [Ending, Ending + Copying, Ending + Copied];
 
     /// <summary>Returns the folder as the silos of one service see it.</summary>
-    public static BackupFolder Of(string path, string cluster, IDataStore store)
+    public static BackupFolder Of(string path, string cluster, IDataStore store) =>
+        Of(path, cluster, store.TicketKey, (store as DataFolder)?.Path, store.Log.Margin is null ? [] : [store.Description]);
+
+    /// <inheritdoc cref="Of(string, string, IDataStore)"/>
+    /// <remarks><paramref name="standaloneFolder"/> is null for the silos of a cluster.</remarks>
+    public static BackupFolder Of(
+        string path, string cluster, ReadOnlyMemory<byte> ticketKey, string? standaloneFolder, IReadOnlyList<string> dataFolders)
     {
         // Only the silos of one service share the key, and a copy of a standalone silo's folder, which has another path.
-        string place = store is DataFolder folder ? Path.TrimEndingDirectorySeparator(folder.Path) : "";
+        string place = Path.TrimEndingDirectorySeparator(standaloneFolder ?? "");
         // Earlier versions have included a trailing separator. A service that has such files keeps their id.
         string[] places = place == "" ? [place] : [place, place + Path.DirectorySeparatorChar];
-        return new BackupFolder(path, Uri.EscapeDataString(cluster), Array.ConvertAll(places, IdOf))
-        {
-            DataFolders = store.Log.Margin is null ? [] : [store.Description],
-        };
+        return new BackupFolder(path, Uri.EscapeDataString(cluster), Array.ConvertAll(places, IdOf)) { DataFolders = dataFolders };
 
         string IdOf(string text) => Convert.ToHexStringLower(
-            HMACSHA256.HashData(store.TicketKey.Span, Encoding.UTF8.GetBytes($"backups of {text}")), 0, ServiceIdLength);
+            HMACSHA256.HashData(ticketKey.Span, Encoding.UTF8.GetBytes($"backups of {text}")), 0, ServiceIdLength);
     }
 
     public static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(

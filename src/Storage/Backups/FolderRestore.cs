@@ -1,5 +1,6 @@
+using Coordination.Storage.OldFolders;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
 
 namespace Coordination.Storage.Backups;
 
@@ -80,10 +81,9 @@ internal static class FolderRestore
         string log = Path.Combine(incomplete, LogFile.Name);
         string checkpoint = Path.Combine(incomplete, CheckpointFile.Name);
         await CheckpointFile.RestoreAsync(checkpoint, incarnation, content, cancellationToken);
-        LogFile.Create(log, incarnation, content.Log, allowsFounding: content.AllowsFounding);
-        CheckClosed(log);
+        SegmentLog.Create(log, LogFile.New(incarnation), content.Log, new LogState(Raft: null, content.AllowsFounding));
         CheckClosed(checkpoint);
-        DiskSync.FlushFolder(incomplete);
+        SegmentFolder.MoveAll(incomplete, path);
         DiskRename.Move(checkpoint, Path.Combine(path, CheckpointFile.Name));
         DiskSync.FlushFolder(path);
         DiskRename.Move(log, Path.Combine(path, LogFile.Name));
@@ -108,12 +108,14 @@ internal static class FolderRestore
 
     private static void DeleteFiles(string path)
     {
-        // The checkpoint may have been moved, but the log was not.
+        // The checkpoint and the segments may have been moved, but log.db was not.
         File.Delete(Path.Combine(path, CheckpointFile.Name));
         // SQLite would apply the WAL of a discarded file to the new one.
         foreach (string name in (string[])[LogFile.Name, CheckpointFile.Name])
             File.Delete(Path.Combine(path, $"{name}-wal"));
         ValueFileNames.DeleteAll(path);
+        SegmentFolder.DeleteAll(path);
+        SegmentFolder.DeleteAll(Path.Combine(path, IncompleteName));
         foreach (string file in Directory.EnumerateFiles(Path.Combine(path, IncompleteName)))
             File.Delete(file);
     }

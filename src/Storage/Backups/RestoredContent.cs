@@ -11,8 +11,3 @@ internal sealed record RestoredContent(LogStart Log, CheckpointState State, IAsy
     /// <summary>Whether a data folder with this content may found one ensemble despite <c>--no-founding</c>.</summary>
     public bool AllowsFounding { get; init; }
 }
-
-/// <summary>The beginning of a log without earlier rows. A reader that needs them gets an error.</summary>
-/// <param name="Trimmed">The row before the first one.</param>
-/// <param name="First">The first row.</param>
-internal readonly record struct LogStart(LogTail Trimmed, LogRow First);

@@ -7,10 +7,10 @@ namespace Coordination.Storage.Reading;
 /// that may be intact.</remarks>
 internal sealed class FolderVerification
 {
-    private readonly LogReader _log;
-    private readonly LogState _state;
+    private readonly IStoredLog _log;
+    private readonly LogTail _trimmed;
 
-    private FolderVerification(LogReader log) => (_log, _state) = (log, log.ReadState());
+    private FolderVerification(IStoredLog log) => (_log, _trimmed) = (log, log.ReadLastTrimmed());
 
     /// <summary>The last row. After damage, it is the last one that the checkpoint and the intact rows after it reach.</summary>
     public LogTail End { get; private set; }
@@ -21,31 +21,52 @@ internal sealed class FolderVerification
     /// <summary>Why the checkpoint cannot be used; null if it can. The log can be read without it.</summary>
     public Exception? CheckpointFailure { get; private set; }
 
-    public static FolderVerification Run(string folder, LogReader log, RaftRow? raft, CancellationToken cancellationToken)
+    public static FolderVerification Run(string folder, IStoredLog log, RaftRow? raft, CancellationToken cancellationToken)
     {
         var verification = new FolderVerification(log);
         verification.Verify(folder, raft, cancellationToken);
         return verification;
     }
 
+    /// <summary>Reads the rows after a prefix, up to the first one that is damaged or missing.</summary>
+    public IEnumerable<LogRow> ReadIntact(LogTail after, CancellationToken cancellationToken)
+    {
+        using var rows = _log.ReadUnchecked(after).GetEnumerator();
+        while (HasIntactRow(rows))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return rows.Current;
+        }
+    }
+
+    private static bool HasIntactRow(IEnumerator<LogRow> rows)
+    {
+        try
+        {
+            return rows.MoveNext();
+        }
+        catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+        {
+            return false;
+        }
+    }
+
     private void Verify(string folder, RaftRow? raft, CancellationToken cancellationToken)
     {
-        Check(() => FolderChecks.CheckWal(_log, WalRecovery.CountFrames(_log.Path)));
-        Check(() => FolderChecks.CheckEnds(_log));
-        Check(() => FolderChecks.CheckValueFiles(_log));
-        Check(() => End = EndOf(_log.Read(_state.Trimmed, long.MaxValue, cancellationToken, lendsBodies: true), _state.Trimmed));
+        Check(_log.CheckAsStart);
+        Check(() => End = EndOf(_log.Read(_trimmed, long.MaxValue, cancellationToken), _trimmed));
         if (raft is not null)
             Check(() => CheckMember(folder, raft));
-        var start = CheckCheckpoint(IncomingFiles.Find(folder, CheckpointFile.Name)) ?? _state.Trimmed;
+        var start = CheckCheckpoint(IncomingFiles.Find(folder, CheckpointFile.Name)) ?? _trimmed;
         if (Damage is not null)
-            End = EndOf(_log.ReadIntact(start, cancellationToken), start);
+            End = EndOf(ReadIntact(start, cancellationToken), start);
     }
 
     private static LogTail EndOf(IEnumerable<LogRow> rows, LogTail start) => rows.Aggregate(start, static (_, row) => row.AsTail());
 
     private void CheckMember(string folder, RaftRow raft)
     {
-        if (raft.HasJoined && _log.FindTail(raft.Commit) is null)
+        if (raft.HasJoined && _log.ReadTailAt(raft.Commit) is null)
             throw new LogCorruptException($"{folder}: the log lacks the committed row {raft.Commit}");
         if (MemberFile.Read(folder) is { } member && (member.Folder == 0 || member.Former.Contains(raft.Folder)))
             throw new LogCorruptException($"server {member.Server} has given up the log in {folder} as damaged or outdated");
@@ -61,7 +82,7 @@ internal sealed class FolderVerification
             var last = new LogTail(state.Position, state.Zxid, state.Checksum);
             // A checkpoint of this log proves that its last row was committed, so a log without that row has lost it. One of
             // another log, or one that ends before the log begins, says nothing about the log.
-            if (incarnation == _state.Incarnation && last.Position >= _state.Trimmed.Position)
+            if (incarnation == _log.Incarnation && last.Position >= _trimmed.Position)
                 Check(() => FolderChecks.CheckMatch(_log, path, incarnation, last));
             else
                 FolderChecks.CheckMatch(_log, path, incarnation, last);

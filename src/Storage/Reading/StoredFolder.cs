@@ -1,3 +1,4 @@
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Storage.Reading;
@@ -7,35 +8,26 @@ namespace Coordination.Storage.Reading;
 /// decides about <see cref="Damage"/>.</remarks>
 internal sealed class StoredFolder : ILogSource, IDisposable
 {
-    private readonly SqliteDatabase _database;
-    private readonly LogReader _reader;
-    private readonly string? _version;
+    private readonly IStoredLog _log;
     // Null if the folder is in use.
     private readonly FolderVerification? _verification;
 
     private StoredFolder(string path, bool isInUse, CancellationToken cancellationToken)
     {
         Path = path;
-        string log = IncomingFiles.Find(path, LogFile.Name);
-        if (!File.Exists(log))
+        if (!File.Exists(IncomingFiles.Find(path, LogFile.Name)))
             throw new DataFolderException($"{path} is not the data folder of a silo: it contains no {LogFile.Name}");
-        _database = LogFile.Format.OpenUnchanged(log);
+        _log = IStoredLog.Open(path, isInUse);
         try
         {
-            _version = ReadVersion();
-            _reader = new LogReader(_database);
-            var state = _reader.ReadState();
-            Trimmed = state.Trimmed;
-            Checkpoint = new StoredCheckpoint(IncomingFiles.Find(path, CheckpointFile.Name), state.Incarnation);
-            Raft = RaftTable.Read(_database);
-            _verification = isInUse ? null : FolderVerification.Run(path, _reader, Raft, cancellationToken);
-            // The commits of a silo that has started meanwhile can look like damage.
-            if (!isInUse && FolderLock.IsTaken(path))
-                _verification = null;
+            Trimmed = _log.ReadLastTrimmed();
+            Checkpoint = new StoredCheckpoint(IncomingFiles.Find(path, CheckpointFile.Name), _log.Incarnation);
+            Raft = _log.ReadRaft();
+            _verification = isInUse ? null : FolderVerification.Run(path, _log, Raft, cancellationToken);
         }
         catch
         {
-            _database.Dispose();
+            _log.Dispose();
             throw;
         }
     }
@@ -61,8 +53,17 @@ internal sealed class StoredFolder : ILogSource, IDisposable
     /// <summary>Opens a folder. Unless a silo uses it, it is verified, and read to its end.</summary>
     /// <exception cref="DataFolderException">The folder has no log, or its log cannot be used.</exception>
     /// <exception cref="LogCorruptException">The log is too damaged to be opened, or cannot be read.</exception>
-    public static StoredFolder Open(string path, CancellationToken cancellationToken) =>
-        FolderLock.IsTaken(path) ? OpenInUse(path) : new StoredFolder(path, isInUse: false, cancellationToken);
+    public static StoredFolder Open(string path, CancellationToken cancellationToken)
+    {
+        if (FolderLock.IsTaken(path))
+            return OpenInUse(path);
+        var stopped = new StoredFolder(path, isInUse: false, cancellationToken);
+        if (!FolderLock.IsTaken(path))
+            return stopped;
+        // The writes of a silo that has started meanwhile can look like damage.
+        stopped.Dispose();
+        return OpenInUse(path);
+    }
 
     /// <summary>Opens a folder that its silo has verified. That of a member is read to its stored commit, because a leader can
     /// still replace later rows.</summary>
@@ -70,21 +71,21 @@ internal sealed class StoredFolder : ILogSource, IDisposable
     public static StoredFolder OpenInUse(string path) => new(path, isInUse: true, CancellationToken.None);
 
     public LogTail ReadTail() =>
-        _verification?.End ?? (ReadCommit() is { } commit ? _reader.FindTail(commit) ?? default : _reader.ReadTail());
+        _verification?.End ?? (ReadCommit() is { } commit ? _log.ReadTailAt(commit) ?? default : _log.ReadTail());
 
-    /// <inheritdoc cref="LogReader.FindTail"/>
-    public LogTail? FindTail(long position) => _reader.FindTail(position);
+    /// <inheritdoc cref="IStoredLog.ReadTailAt"/>
+    public LogTail? FindTail(long position) => _log.ReadTailAt(position);
 
     /// <summary>Reads the rows after a prefix. In a log with <see cref="Damage"/>, they end before the first damaged one.</summary>
     /// <inheritdoc cref="ILogSource.ReadAsync" path="/exception"/>
     public IEnumerable<LogRow> Read(LogTail after, CancellationToken cancellationToken)
     {
         if (Damage is null)
-            return _reader.Read(after, _verification?.End.Position ?? ReadCommit() ?? long.MaxValue, cancellationToken);
+            return _log.Read(after, _verification?.End.Position ?? ReadCommit() ?? long.MaxValue, cancellationToken);
         // The prefix of another history has no intact successor either, and must be an error.
-        if (after.Checksum != ReadTail().Checksum && !_reader.ReadIntact(after, cancellationToken).Any())
-            _reader.CheckPrefix(after);
-        return _reader.ReadIntact(after, cancellationToken);
+        if (after.Checksum != ReadTail().Checksum && !_verification!.ReadIntact(after, cancellationToken).Any())
+            _log.CheckPrefix(after);
+        return _verification!.ReadIntact(after, cancellationToken);
     }
 
     public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => ValueTask.FromResult(ReadTail());
@@ -95,14 +96,11 @@ internal sealed class StoredFolder : ILogSource, IDisposable
     /// <exception cref="DataFolderException">A silo uses the folder, or has written to its log since it was opened.</exception>
     public void CheckStopped()
     {
-        if (IsInUse || ReadVersion() != _version)
+        if (IsInUse || _log.HasChanged())
             throw new DataFolderException($"{Path} is in use by another process");
     }
 
-    public void Dispose() => _database.Dispose();
+    public void Dispose() => _log.Dispose();
 
-    // It changes with each commit of another connection.
-    private string? ReadVersion() => _database.QueryText("PRAGMA data_version");
-
-    private long? ReadCommit() => RaftTable.Read(_database) is { HasJoined: true } raft ? raft.Commit : null;
+    private long? ReadCommit() => _log.ReadRaft() is { HasJoined: true } raft ? raft.Commit : null;
 }

@@ -57,7 +57,7 @@ internal sealed class CheckpointShrinker(SqliteDatabase database)
             return null;
         // A crash can have left one.
         DeleteCopy();
-        if (DiskSpace.Measure(_folder, logFile: null) is { IsKnown: true } space && space.Available < RoomPerUsedByte * used)
+        if (DiskSpace.Measure(_folder) is { IsKnown: true } space && space.Available < RoomPerUsedByte * used)
             return null;
         CheckpointFile.Copy(database.Path, CopyPath, cancellationToken);
         return SqliteDatabase.Open(CopyPath, SqliteAccess.Read, cacheKilobytes: 1024);

@@ -13,10 +13,6 @@ internal static class FileSpace
     /// <summary>Reads the length that the file has when its WAL is copied, including the unused pages.</summary>
     public static long ReadAllBytes(SqliteDatabase database) => ReadBytes(database, "page_count");
 
-    /// <summary>Reads by how many bytes a copy of the WAL extends the file.</summary>
-    public static long ReadGrowth(SqliteDatabase database) =>
-        new FileInfo(database.Path) is { Exists: true } file ? Math.Max(0, ReadAllBytes(database) - file.Length) : 0;
-
     /// <summary>Copies the WAL into the database, and cuts both files to their content, unless a reader prevents that.</summary>
     /// <remarks>SQLite's own mode TRUNCATE cuts a WAL that is still valid. A power failure during that can leave its first commits,
     /// which the next start would apply to the newer database. So a commit that changes nothing first begins a new WAL, with a
@@ -34,10 +30,6 @@ internal static class FileSpace
             With(database, "journal_size_limit", 0, () => database.Execute($"PRAGMA user_version = {version}"));
         });
     }
-
-    /// <summary>Writes all rows again without unused pages, in one transaction. Their copy is in memory.</summary>
-    /// <exception cref="LogUnavailableException">The WAL has no room for the rows. Nothing was changed.</exception>
-    public static void Compact(SqliteDatabase database) => database.Execute("PRAGMA temp_store = MEMORY; VACUUM");
 
     private static void With(SqliteDatabase database, string pragma, int value, Action action)
     {

@@ -12,19 +12,10 @@ internal readonly record struct SqliteFile(nint Handle)
     // SQLITE_FCNTL_SIZE_HINT and SQLITE_FCNTL_CHUNK_SIZE.
     private const int SizeHint = 5;
     private const int ChunkSize = 6;
-    // SQLITE_SYNC_FULL, which also empties the cache of the drive on macOS.
-    private const int FullSync = 3;
     // The layout of the WAL index is from sqlite.org/walformat.html. Its header takes the place of some pages of the first region.
     private const int WalIndexRegionLength = 32 << 10;
     private const int PagesPerRegion = 4096;
     private const int PagesOfHeader = 34;
-    private const int OffsetOfWalLength = 16;
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
-    public delegate int TransferMethod(nint file, nint bytes, int length, long offset);
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
-    public delegate int SyncMethod(nint file, int flags);
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     public delegate int ControlMethod(nint file, int operation, out int value);
@@ -41,12 +32,7 @@ internal readonly record struct SqliteFile(nint Handle)
     /// <summary>The indexes in <c>sqlite3_io_methods</c>.</summary>
     public enum Slot
     {
-        Version = 0,
-        Read = 2,
-        Write = 3,
-        Sync = 5,
         Control = 10,
-        LastOfVersion1 = 12,
         MapWalIndex = 13,
     }
 
@@ -58,11 +44,6 @@ internal readonly record struct SqliteFile(nint Handle)
 
     public T GetMethod<T>(Slot slot) =>
         Marshal.GetDelegateForFunctionPointer<T>(Marshal.ReadIntPtr(Methods, (int)slot * nint.Size));
-
-    public void ReplaceMethods(nint methods) => Marshal.WriteIntPtr(Handle, methods);
-
-    /// <returns>SQLite's result code.</returns>
-    public int Sync() => GetMethod<SyncMethod>(Slot.Sync)(Handle, FullSync);
 
     /// <summary>Extends the file to a length, and allocates its blocks. A longer file stays as it is.</summary>
     /// <remarks>It uses SQLite's handle, because closing another handle would release SQLite's locks of the file.</remarks>
@@ -84,12 +65,6 @@ internal readonly record struct SqliteFile(nint Handle)
         int last = (int)((pages + PagesOfHeader - 1) / PagesPerRegion);
         return MapWalIndex(last) == 0 ? null : ((last + 1L) * PagesPerRegion) - PagesOfHeader;
     }
-
-    /// <summary>Returns the address of the number of committed pages in the WAL. It is valid while the connection is open, which
-    /// must have read the database.</summary>
-    public nint FindWalLength() => MapWalIndex(region: 0) is not 0 and var header
-        ? header + OffsetOfWalLength
-        : throw new IOException("no WAL index is mapped");
 
     private nint MapWalIndex(int region)
     {

@@ -7,7 +7,8 @@ namespace Coordination.Storage.Sqlite;
 /// <summary>The application id, the version and the tables of a SQLite file.</summary>
 internal sealed class SqliteFormat
 {
-    private const int HeaderSize = 100;
+    public const int HeaderSize = 100;
+
     private const int ChangeCounterOffset = 24;
     private const int PagesOffset = 28;
     private const int PagesValidForOffset = 92;
@@ -38,6 +39,8 @@ internal sealed class SqliteFormat
 
     /// <summary>The previous format, which is also accepted; null if there is none.</summary>
     public SqliteFormat? Previous { get; init; }
+
+    private static ReadOnlySpan<byte> Signature => "SQLite format 3\0"u8;
 
     public static int VersionOf(SqliteDatabase database) => int.Parse(database.QueryText("PRAGMA user_version")!);
 
@@ -82,15 +85,18 @@ internal sealed class SqliteFormat
     /// <summary>Checks the application id, the version and the length of a file before SQLite opens it.</summary>
     /// <exception cref="DataFolderException">The file belongs to another program or a newer version.</exception>
     /// <exception cref="LogCorruptException">The file is truncated.</exception>
-    public void CheckHeader(string path)
+    public void CheckHeader(string path) => CheckHeader(path, stackalloc byte[HeaderSize], out _);
+
+    /// <summary>Like <see cref="CheckHeader(string)"/>, and fills a buffer with the beginning of the file.</summary>
+    /// <returns>The version.</returns>
+    public int CheckHeader(string path, Span<byte> header, out int length)
     {
-        Span<byte> header = stackalloc byte[HeaderSize];
-        int length;
         long fileLength;
         try
         {
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
-            length = file.ReadAtLeast(header, HeaderSize, throwOnEndOfStream: false);
+            using var file = new FileStream(
+                path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            length = file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
             fileLength = file.Length;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -100,13 +106,22 @@ internal sealed class SqliteFormat
                 IsReadError = failure.HResult == DiskDamage.InputOutputError,
             };
         }
-        if (length < HeaderSize || !header.StartsWith("SQLite format 3\0"u8))
+        if (length < HeaderSize || !header.StartsWith(Signature))
             throw new DataFolderException($"{path} is not {Purpose}: it is not a SQLite file") { MayBeDamage = true };
-        CheckVersion(
-            path,
-            BinaryPrimitives.ReadInt32BigEndian(header[ApplicationIdOffset..]),
-            BinaryPrimitives.ReadInt32BigEndian(header[UserVersionOffset..]));
+        int version = BinaryPrimitives.ReadInt32BigEndian(header[UserVersionOffset..]);
+        CheckVersion(path, BinaryPrimitives.ReadInt32BigEndian(header[ApplicationIdOffset..]), version);
         CheckLength(path, header, fileLength);
+        return version;
+    }
+
+    /// <summary>Returns a header that has only what <see cref="CheckHeader(string)"/> needs.</summary>
+    public byte[] CreateHeader(int version)
+    {
+        byte[] header = new byte[HeaderSize];
+        Signature.CopyTo(header);
+        BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(UserVersionOffset), version);
+        BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(ApplicationIdOffset), ApplicationId);
+        return header;
     }
 
     /// <summary>Checks the application id, the version and the tables of an open file.</summary>

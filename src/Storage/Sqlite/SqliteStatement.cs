@@ -35,12 +35,9 @@ internal sealed class SqliteStatement(SqliteDatabase database, StatementHandle h
     public bool Step() => HasRow(sqlite3_step(handle));
 
     /// <summary>Executes a statement that returns no rows.</summary>
-    public void Run() => Finish(sqlite3_step(handle));
-
-    /// <summary>Checks the result of a step that returns no rows, and resets the statement.</summary>
-    public void Finish(int result)
+    public void Run()
     {
-        HasRow(result);
+        Step();
         Reset();
     }
 

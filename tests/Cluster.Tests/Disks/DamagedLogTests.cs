@@ -15,8 +15,6 @@ public sealed partial class DamagedLogTests : IDisposable
     private readonly byte[][] _values =
         [.. Enumerable.Range(0, Znodes).Select(_ => RandomNumberGenerator.GetBytes(1000))];
 
-    private string LogFile => _data.Combine("log.db");
-
     [SiloFact(Timeout = 240_000)]
     public async Task Damaged_row_stops_the_server_and_is_not_changed()
     {
@@ -36,12 +34,12 @@ public sealed partial class DamagedLogTests : IDisposable
         await server.TerminateAsync(s_stopTimeout);
 
         CopyCheckpoint(_earlier, _data);
-        Damage(_values[Znodes / 2]);
-        byte[] damaged = await File.ReadAllBytesAsync(LogFile);
+        string segment = DataFiles.DamageLog(_data.Path, _values[Znodes / 2]);
+        byte[] damaged = await File.ReadAllBytesAsync(segment);
         server.LaunchAgain();
         int exitCode = await server.WaitForExitAsync(s_stopTimeout);
         Assert.True(exitCode is > 0 and < 128, $"the server exited with {exitCode}:\n{server.Output}");
-        byte[] left = await File.ReadAllBytesAsync(LogFile);
+        byte[] left = await File.ReadAllBytesAsync(segment);
         Assert.True(damaged.SequenceEqual(left), "the server changed the damaged log");
         string[] lines = server.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.True(lines.Count(line => DamageMessage().IsMatch(line)) == 1, $"not one clear line:\n{server.Output}");
@@ -60,8 +58,8 @@ public sealed partial class DamagedLogTests : IDisposable
         _earlier.Dispose();
     }
 
-    // The message names the log and the damage.
-    [GeneratedRegex(@"(?i)\blog\b.*(corrupt|damage|checksum|torn)|(corrupt|damage|checksum|torn).*\blog\b")]
+    // The message names the file and the damage.
+    [GeneratedRegex(@"\.segment: the row at position \d+ is corrupt")]
     private static partial Regex DamageMessage();
 
     [GeneratedRegex("'coordination (backup .*?)' saves what is intact")]
@@ -106,15 +104,5 @@ public sealed partial class DamagedLogTests : IDisposable
         for (int i = 0; i < count; i++)
             Assert.Equal(_values[i], (await client.GetDataAsync($"/znode-{i}")).Value.Data);
         await client.CloseSessionAsync();
-    }
-
-    private void Damage(byte[] value)
-    {
-        byte[] file = File.ReadAllBytes(LogFile);
-        // Only the beginning, because a database page may end within the value.
-        int place = file.AsSpan().IndexOf(value.AsSpan(0, 16));
-        Assert.True(place >= 0, "what was written is not in log.db after the server has stopped");
-        file[place + 8] ^= 0x10;
-        File.WriteAllBytes(LogFile, file);
     }
 }

@@ -25,6 +25,15 @@ internal sealed record DiskCall(CallKind Kind, string Path, int Offset = 0, Read
     /// <summary>A note, or the new path of a rename.</summary>
     public string Text => Encoding.UTF8.GetString(Bytes.Span);
 
+    /// <summary>Returns this call as the trace of a subfolder would have it.</summary>
+    public DiskCall Below(string subfolder)
+    {
+        return Kind == CallKind.Note ? this
+            : this with { Path = Strip(Path), Bytes = Kind == CallKind.Rename ? Encoding.UTF8.GetBytes(Strip(Text)) : Bytes };
+
+        string Strip(string path) => path[subfolder.Length..].TrimStart('/');
+    }
+
     public override string ToString() => $"{Kind} /{Path} at {Offset}, {Bytes.Length} bytes";
 }
 

@@ -9,15 +9,6 @@ public sealed class EnsembleDiskTests
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [SiloFact(Timeout = 240_000)]
-    public Task Leader_waits_for_room_but_exits_after_a_failed_flush() => RunAsync(hasReferences: false, "disk I/O error");
-
-    [SiloFact(Timeout = 240_000)]
-    [Trait("Length", "release")]
-    [Trait("Part", "disks")]
-    public Task Leader_with_references_waits_for_room_but_exits_after_a_failed_flush() =>
-        RunAsync(hasReferences: true, "cannot flush|disk I/O error");
-
-    [SiloFact(Timeout = 240_000)]
     public async Task Server_whose_log_keeps_failing_is_replaced_as_advised()
     {
         using var disk = new FaultInjection();
@@ -45,16 +36,17 @@ public sealed class EnsembleDiskTests
         await ensemble.HealthyRolesAsync(0);
     }
 
-    private static async Task RunAsync(bool hasReferences, string flushError)
+    [SiloFact(Timeout = 240_000)]
+    public async Task Leader_waits_for_room_but_exits_after_a_failed_flush()
     {
         using var first = new FaultInjection();
         using var second = new FaultInjection();
         using var third = new FaultInjection();
         FaultInjection[] disks = [first, second, third];
         await using var ensemble = await EnsembleCluster.StartAsync(
-            (ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment }).WithReferences(hasReferences));
+            ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment });
         await FillLeaderAsync(ensemble, disks);
-        await FailLeaderAsync(ensemble, disks, flushError);
+        await FailLeaderAsync(ensemble, disks);
     }
 
     private static async Task FillLeaderAsync(EnsembleCluster ensemble, FaultInjection[] disks)
@@ -62,7 +54,6 @@ public sealed class EnsembleDiskTests
         int leader = await ensemble.FindLeaderAsync();
         var full = ensemble.Silos[leader];
         await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
-        await References.ExpectAsync(full);
         disks[leader].FillDisk();
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/full", [1])).Error);
         await full.ExpectOutputAsync("stores no writes until there is room");
@@ -74,17 +65,16 @@ public sealed class EnsembleDiskTests
         Assert.Contains("full", await full.ListAsync());
     }
 
-    private static async Task FailLeaderAsync(EnsembleCluster ensemble, FaultInjection[] disks, string cause)
+    private static async Task FailLeaderAsync(EnsembleCluster ensemble, FaultInjection[] disks)
     {
         const string path = "/flush";
         int leader = await ensemble.FindLeaderAsync();
         var failing = ensemble.Silos[leader];
         await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
-        await References.ExpectAsync(failing);
         disks[leader].FailFlushes();
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [1])).Error);
         Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
-        Assert.Matches(cause, failing.StandardError);
+        Assert.Contains("cannot flush", failing.StandardError);
         Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync(path, [2])).Error);
 
         disks[leader].Heal();

@@ -21,36 +21,17 @@ public sealed class FailingDiskTests(ITestOutputHelper output)
     public Task Single_failed_flush_loses_no_write() =>
         FailAsync(faults => faults.FailFlushes(count: 1), acknowledgesAgain: true);
 
-    [SiloFact(Timeout = 240_000)]
-    public Task Failing_flush_of_a_value_file_acknowledges_and_loses_no_write() =>
-        FailAsync(faults => faults.Fail(FileCalls.Flush, References.Files), hasReferences: true);
-
-    [SiloFact(Timeout = 240_000)]
-    [Trait("Length", "release")]
-    [Trait("Part", "disks")]
-    public Task Full_disk_with_references_acknowledges_and_loses_no_write() =>
-        FailAsync(faults => faults.FillDisk(), hasReferences: true);
-
-    [SiloTheory(Timeout = 240_000)]
-    [InlineData(References.Files)]
-    [InlineData("*/log.db-wal")]
-    [Trait("Length", "release")]
-    [Trait("Part", "disks")]
-    public Task Single_failed_flush_with_references_loses_no_write(string file) =>
-        FailAsync(faults => faults.Fail(FileCalls.Flush, file, count: 1), acknowledgesAgain: true, hasReferences: true);
-
-    private async Task FailAsync(Action<FaultInjection> begin, bool acknowledgesAgain = false, bool hasReferences = false)
+    private async Task FailAsync(Action<FaultInjection> begin, bool acknowledgesAgain = false)
     {
         using var faults = new FaultInjection();
         await using var cluster = await StandaloneCluster.StartAsync(
-            (ClusterOptions.LongTimeouts with { Environment = _ => faults.Environment }).WithReferences(hasReferences));
+            ClusterOptions.LongTimeouts with { Environment = _ => faults.Environment });
         var server = cluster.Silos[0];
         Assert.True(faults.IsLoaded, "the server runs without the faults between it and its log");
         await using var load = await WriteLoad.StartAsync(cluster, new() { ClientsPerSilo = 6, SessionTimeout = s_timeout });
 
         var probe = new DiskProbe(server.ClientEndPoint, s_timeout);
         await probe.OpenSessionAsync();
-        await References.ExpectAsync(server);
         begin(faults);
         long failing = Stopwatch.GetTimestamp();
         await probe.TryAsync(TimeSpan.FromSeconds(1), () => faults.Hits > 0);

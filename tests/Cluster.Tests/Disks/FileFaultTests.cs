@@ -36,12 +36,6 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         ("*/predecessors", Read, Occasion.Recovery),
     ];
 
-    private static readonly (string Pattern, FileCalls Calls, Occasion When)[] s_valueFiles =
-    [
-        (References.Files, Write | Flush, Occasion.Writes),
-        (References.Files, Read, Occasion.Restart),
-    ];
-
     /// <summary>When a server makes the call.</summary>
     private enum Occasion
     {
@@ -54,19 +48,15 @@ public sealed class FileFaultTests(ITestOutputHelper output)
     }
 
     [SiloTheory]
-    [InlineData(ClusterMode.Standalone, false)]
-    [InlineData(ClusterMode.Ensemble, false)]
-    [InlineData(ClusterMode.Standalone, true)]
-    [InlineData(ClusterMode.Ensemble, true)]
-    public async Task Service_returns_with_all_writes_after_a_file_fails(ClusterMode mode, bool hasReferences)
+    [InlineData(ClusterMode.Standalone)]
+    [InlineData(ClusterMode.Ensemble)]
+    public async Task Service_returns_with_all_writes_after_a_file_fails(ClusterMode mode)
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");
         bool isEnsemble = mode == ClusterMode.Ensemble;
         Row[] rows =
         [
-            .. from file in s_filesOfAllSilos.Concat(isEnsemble ? s_filesOfEnsembles : []).Concat(hasReferences ? s_valueFiles : [])
-            // A new folder has no references.
-            where !(hasReferences && file.When == Occasion.FirstStart)
+            .. from file in s_filesOfAllSilos.Concat(isEnsemble ? s_filesOfEnsembles : [])
             from call in Enum.GetValues<FileCalls>()
             where file.Calls.HasFlag(call)
             from isLasting in (bool[])[false, true]
@@ -77,7 +67,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         ];
         var random = new Random(ClusterSettings.Seed);
         random.Shuffle(rows);
-        await using var service = await SupervisedService.StartAsync(mode, hasReferences);
+        await using var service = await SupervisedService.StartAsync(mode);
         foreach (var row in rows.Take(ClusterSettings.FileFaults))
         {
             int victim = random.Next(service.Silos.Count);
@@ -130,8 +120,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
     public async Task Silo_continues_if_the_margin_file_or_the_probe_fails()
     {
         using var disk = new FaultInjection();
-        await using var silo = await SiloProcess.StartAsync(
-            new SiloOptions { Version = References.Silo, Environment = References.ForAllRows(disk.Environment) });
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         client.KeepAlive(TimeSpan.FromSeconds(1));
         // A margin file without room causes a probe.

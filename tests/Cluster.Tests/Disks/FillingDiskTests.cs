@@ -42,12 +42,10 @@ public sealed class FillingDiskTests
         await ExpectAsync("diagnosis_finding{cause=\"low-disk-space\"} 0");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Returning_server_trims_its_history_to_catch_up(bool hasReferences)
+    [Fact]
+    public async Task Returning_server_trims_its_history_to_catch_up()
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         string volume = Directory.CreateDirectory(ensemble.FolderOf(0)).FullName;
         await RunAsync("mount", "-t", "tmpfs", "-o", "size=200m", "none", volume);
         try
@@ -57,7 +55,6 @@ public sealed class FillingDiskTests
                 await first.CreateAsync("/large", []);
             // Either half fits into the volume, but both do not.
             await WriteAsync(megabytes: 100);
-            await References.ExpectAsync(ensemble.Silos);
             await ensemble.Silos[0].TerminateAsync(Wait.Timeout);
             int version = await WriteAsync(megabytes: 110);
 
@@ -78,43 +75,6 @@ public sealed class FillingDiskTests
             for (int i = 0; i < 2 * megabytes; i++)
                 Assert.True((await client.SetDataAsync("/large", RandomNumberGenerator.GetBytes(500_000))).IsOk);
             return (await client.ExistsAsync("/large")).Value.Version;
-        }
-    }
-
-    [Fact]
-    public async Task Way_back_from_value_files_waits_for_room_while_the_silo_serves()
-    {
-        using var volume = new TemporaryDirectory();
-        await RunAsync("mount", "-t", "tmpfs", "-o", "size=200m", "none", volume.Path);
-        try
-        {
-            await using var silo = await SiloProcess.StartAsync(
-                new SiloOptions { Version = References.Silo, DataDirectory = volume.Combine("data") });
-            byte[] value = RandomNumberGenerator.GetBytes(900_000);
-            await using (var writer = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint))
-            {
-                for (int i = 0; i < 10; i++)
-                    Assert.True((await writer.CreateAsync($"/{i}", value)).IsOk);
-            }
-            await References.ExpectAsync(silo);
-            // A clean stop writes the checkpoint, which would otherwise take the free space down to the margin after the start.
-            Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
-            string ballast = volume.Combine("ballast");
-            await File.WriteAllBytesAsync(ballast, new byte[new DriveInfo(volume.Path).AvailableFreeSpace - (30 << 20)]);
-
-            silo.Version = SiloVersion.Current;
-            await silo.StartAgainAsync();
-
-            await silo.ExpectOutputAsync("MB of free space, but needs 50 MB");
-            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-            Assert.Equal(value, (await client.GetDataAsync("/9")).Value.Data);
-            Assert.True((await client.CreateAsync("/meanwhile", [1])).IsOk);
-            File.Delete(ballast);
-            await silo.ExpectOutputAsync("needs no value files");
-        }
-        finally
-        {
-            await RunAsync("umount", "--lazy", volume.Path);
         }
     }
 

@@ -8,23 +8,20 @@ public sealed class FullDiskTests
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
-    [SiloTheory(Timeout = 240_000)]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Full_disk_stops_writes_and_nothing_else(bool hasReferences)
+    [SiloFact(Timeout = 240_000)]
+    public async Task Full_disk_stops_writes_and_nothing_else()
     {
         using var faults = new FaultInjection();
         int httpPort = FreePort.Take();
         await using var server = await SiloProcess.StartAsync(new SiloOptions
         {
             TickTime = TimeSpan.FromSeconds(1),
-            Version = hasReferences ? References.Silo : SiloVersion.Current,
-            Environment = References.ForAllRows(faults.Environment),
+            Environment = faults.Environment,
             Arguments = ["--http-port", httpPort.ToString(CultureInfo.InvariantCulture)],
         });
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = s_timeout };
         await FillAndHealAsync(server, http, faults, faults.FillDisk, "/full");
-        await FillAndHealAsync(server, http, faults, faults.ExceedQuota, "/quota");
+        await FillAndHealAsync(server, http, faults, () => faults.ExceedQuota(FaultInjection.Log), "/quota");
         Assert.Equal(0, await server.TerminateAsync(s_timeout));
     }
 
@@ -65,7 +62,6 @@ public sealed class FullDiskTests
         await using var connected = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint, parameters);
         await connected.CreateAsync(path, [1], CreateMode.Ephemeral);
         await connected.CreateAsync($"{path}-large", new byte[300_000]);
-        await References.ExpectAsync(server);
         fill();
         Assert.Equal(ErrorCode.SystemError, (await connected.SetDataAsync(path, [2])).Error);
         Assert.StartsWith("degraded: the log cannot be written", await http.GetStringAsync("/healthz/ready"));

@@ -11,19 +11,13 @@ public sealed class MarginTests
     private const int Tree = 20;
     private const int MoreThanTheDisk = SmallDisks.Megabytes + 40;
 
-    public static TheoryData<ClusterMode, bool> Services => new()
-    {
-        { ClusterMode.Standalone, false },
-        { ClusterMode.Standalone, true },
-        { ClusterMode.Ensemble, false },
-        { ClusterMode.Ensemble, true },
-    };
+    public static TheoryData<ClusterMode> Services => [ClusterMode.Standalone, ClusterMode.Ensemble];
 
     [Theory]
     [MemberData(nameof(Services))]
-    public async Task Only_the_tree_can_fill_a_disk_and_deletions_free_it(ClusterMode mode, bool hasValueFiles)
+    public async Task Only_the_tree_can_fill_a_disk_and_deletions_free_it(ClusterMode mode)
     {
-        await using var disks = await SmallDisks.StartAsync(mode, hasValueFiles);
+        await using var disks = await SmallDisks.StartAsync(mode);
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         await disks.RewriteAsync(Tree, MoreThanTheDisk);
 
@@ -50,9 +44,9 @@ public sealed class MarginTests
 
     [Theory]
     [MemberData(nameof(Services))]
-    public async Task Log_makes_room_after_a_kill_on_a_disk_without_a_free_byte(ClusterMode mode, bool hasValueFiles)
+    public async Task Log_makes_room_after_a_kill_on_a_disk_without_a_free_byte(ClusterMode mode)
     {
-        await using var disks = await SmallDisks.StartAsync(mode, hasValueFiles);
+        await using var disks = await SmallDisks.StartAsync(mode);
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         await disks.RewriteAsync(Tree, megabytes: 50);
         await disks.KillAllAsync();
@@ -66,12 +60,10 @@ public sealed class MarginTests
         disks.AssertAllRun();
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Start_on_an_almost_full_disk_keeps_the_last_rows_for_a_server_that_lacks_them(bool hasValueFiles)
+    [Fact]
+    public async Task Start_on_an_almost_full_disk_keeps_the_last_rows_for_a_server_that_lacks_them()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, hasValueFiles);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble);
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         await disks.RewriteAsync(Tree, megabytes: 30, silo: 2);
         await disks.Silos[2].TerminateAsync(Wait.Timeout);
@@ -88,12 +80,10 @@ public sealed class MarginTests
         Assert.Equal(1, await disks.GrowAsync(Tree, count: 1, silo: 2));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Disk_that_fills_during_a_backup_has_room_after_it(bool hasValueFiles)
+    [Fact]
+    public async Task Disk_that_fills_during_a_backup_has_room_after_it()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone);
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         int znodes;
         string file = Path.Combine(disks.Silos[0].DataDirectory, CheckpointFile.Name);
@@ -110,33 +100,6 @@ public sealed class MarginTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Long_reader_of_the_log_loses_no_write_and_leaves_room(bool hasValueFiles)
-    {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles);
-        Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
-        int accepted;
-        string file = Path.Combine(disks.Silos[0].DataDirectory, LogFile.Name);
-        // Another program's transaction keeps all later pages of the log in its WAL, also those of trimmed rows.
-        using (var reader = SqliteDatabase.Open(file, SqliteAccess.Read, cacheKilobytes: 64))
-        {
-            reader.Execute("BEGIN; SELECT count(*) FROM log");
-            accepted = await disks.TryRewriteAsync(znode: 0, MoreThanTheDisk);
-            Assert.InRange(accepted, Tree, hasValueFiles ? MoreThanTheDisk : SmallDisks.Megabytes);
-        }
-
-        await disks.AwaitGrowthAsync(name: Tree);
-        await disks.RewriteAsync(znodes: 1, megabytes: 50);
-        disks.AssertAllRun();
-        await disks.KillAllAsync();
-        await disks.StartAllAgainAsync();
-        await using var client = await disks.ConnectAsync();
-        Assert.Equal(accepted + 50, (await client.ExistsAsync("/0")).Value.Version);
-        Assert.Equal(Tree + 2, (await client.GetChildrenAsync("/")).Value.Count);
-    }
-
-    [Theory]
     [InlineData(0, 0)]
     [InlineData(1000, 0)]
     [InlineData((1L << 43) - 1, (1L << 43) - 1)]
@@ -144,7 +107,7 @@ public sealed class MarginTests
     public async Task Wrong_figures_of_a_healthy_disk_reject_no_write(long size, long available)
     {
         await using var disks = await SmallDisks.StartAsync(
-            ClusterMode.Standalone, hasValueFiles: false, environment: FaultInjection.ReportingVolume(size, available));
+            ClusterMode.Standalone, environment: FaultInjection.ReportingVolume(size, available));
         Assert.Equal(5, await disks.GrowAsync(0, 5));
         await disks.RewriteAsync(znodes: 5, megabytes: 15);
         await disks.Silos[0].KillAsync();
@@ -155,10 +118,10 @@ public sealed class MarginTests
 
     [Theory]
     [MemberData(nameof(Services))]
-    public async Task Log_does_not_keep_a_quota_exceeded_that_no_figure_shows(ClusterMode mode, bool hasValueFiles)
+    public async Task Log_does_not_keep_a_quota_exceeded_that_no_figure_shows(ClusterMode mode)
     {
         await using var disks = await SmallDisks.StartAsync(
-            mode, hasValueFiles, environment: FaultInjection.ReportingVolume(1_000_000, 900_000));
+            mode, environment: FaultInjection.ReportingVolume(1_000_000, 900_000));
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         await disks.RewriteWithRetriesAsync(Tree, MoreThanTheDisk);
         disks.AssertAllRun();
@@ -167,7 +130,7 @@ public sealed class MarginTests
     [Fact]
     public async Task Full_disk_is_reported_until_another_file_is_deleted()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone);
         var silo = disks.Silos[0];
         string ballast = disks.AddBallast(0, leftFree: 10 << 20);
         await silo.ExpectOutputAsync("Full disk: ");
@@ -183,7 +146,7 @@ public sealed class MarginTests
     [Fact]
     public async Task Majority_serves_while_one_disk_is_full()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, smallDisks: 1);
         if (await disks.Ensemble.FindLeaderAsync() is not 0 and var leader)
             await disks.Ensemble.OperateAsync(leader, 0, "transfer", "1");
         string ballast = disks.AddBallast(0, leftFree: 15 << 20);
@@ -202,12 +165,10 @@ public sealed class MarginTests
         await disks.AwaitGrowthAsync(name: Tree + 1);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Returning_server_catches_up_with_more_rows_than_its_disk_holds(bool hasValueFiles)
+    [Fact]
+    public async Task Returning_server_catches_up_with_more_rows_than_its_disk_holds()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, hasValueFiles, smallDisks: 1);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Ensemble, smallDisks: 1);
         Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
         await disks.Silos[0].TerminateAsync(Wait.Timeout);
         await disks.RewriteAsync(Tree, MoreThanTheDisk, silo: 1);

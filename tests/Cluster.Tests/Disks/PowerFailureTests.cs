@@ -8,18 +8,11 @@ namespace Coordination.Cluster.Tests.Disks;
 public sealed class PowerFailureTests(ITestOutputHelper output)
 {
     [Fact]
-    public Task Power_failures_of_all_servers_lose_no_acknowledged_write() => FailRepeatedlyAsync(hasReferences: false);
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "disks")]
-    public Task Power_failures_with_references_lose_no_acknowledged_write() => FailRepeatedlyAsync(hasReferences: true);
-
-    private async Task FailRepeatedlyAsync(bool hasReferences)
+    public async Task Power_failures_of_all_servers_lose_no_acknowledged_write()
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");
         var random = new Random(ClusterSettings.Seed);
-        await using var ensemble = new EnsembleCluster(EnsembleChecks.TrimmingExceptFounder.WithReferences(hasReferences));
+        await using var ensemble = new EnsembleCluster(EnsembleChecks.TrimmingExceptFounder);
         var folders = new FlushedFolders(ensemble);
         for (int silo = 0; silo < 3; silo++)
             ensemble.Launch();
@@ -34,7 +27,6 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
             await FailSoonAsync();
         }
         output.WriteLine(await load.VerifyAsync());
-        await References.ExpectAsync(ensemble.Silos);
 
         async Task FailSoonAsync()
         {
@@ -59,17 +51,14 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
         Assert.Equal(["flushed", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Leader_with_a_stalled_disk_is_replaced(bool hasReferences)
+    [Fact]
+    public async Task Leader_with_a_stalled_disk_is_replaced()
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
         await using var load = await WriteLoad.StartAsync(ensemble);
         int leader = await ensemble.FindLeaderAsync();
-        await References.ExpectAsync(ensemble.Silos);
         folders.Stall(leader);
         await Wait.UntilAsync(
             async () => await ensemble.TryFindLeaderAsync(silo => silo != leader) is not null, () => ensemble.Output);

@@ -17,17 +17,17 @@ public sealed class SharedVolumeTests
     private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(15);
 
     [Theory]
-    [InlineData(ClusterMode.Standalone, "ext4", "backups", false)]
-    [InlineData(ClusterMode.Standalone, "btrfs", "backups", true)]
-    [InlineData(ClusterMode.Standalone, "ext4", "data/backups", true)]
-    [InlineData(ClusterMode.Standalone, "btrfs", "data/backups", false)]
-    [InlineData(ClusterMode.Ensemble, "ext4", "backups", true)]
-    [InlineData(ClusterMode.Ensemble, "btrfs", "backups", false)]
+    [InlineData(ClusterMode.Standalone, "ext4", "backups")]
+    [InlineData(ClusterMode.Standalone, "btrfs", "backups")]
+    [InlineData(ClusterMode.Standalone, "ext4", "data/backups")]
+    [InlineData(ClusterMode.Standalone, "btrfs", "data/backups")]
+    [InlineData(ClusterMode.Ensemble, "ext4", "backups")]
+    [InlineData(ClusterMode.Ensemble, "btrfs", "backups")]
     public async Task Flood_costs_no_server_and_no_moment_of_the_backup(
-        ClusterMode mode, string fileSystem, string backupFolder, bool hasValueFiles)
+        ClusterMode mode, string fileSystem, string backupFolder)
     {
         await using var disks = await SmallDisks.StartAsync(
-            mode, hasValueFiles, fileSystem: fileSystem,
+            mode, fileSystem: fileSystem,
             arguments: root => ["--backup-dir", Path.Combine(root, backupFolder), "--backup-changes", "20s"]);
         string backups = disks.PathOf(backupFolder);
         Assert.Equal(1, await disks.GrowAsync(0, 1));
@@ -66,7 +66,7 @@ public sealed class SharedVolumeTests
     [InlineData("+c")]
     public async Task Full_btrfs_ends_no_silo_with_either_setting_for_compression(string attribute)
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false, fileSystem: "btrfs");
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, fileSystem: "btrfs");
         var silo = disks.Silos[0];
         Assert.Equal(1, await disks.GrowAsync(0, 1));
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
@@ -90,7 +90,7 @@ public sealed class SharedVolumeTests
     public async Task Writes_get_a_change_file_before_their_trim()
     {
         await using var disks = await SmallDisks.StartAsync(
-            ClusterMode.Standalone, hasValueFiles: false,
+            ClusterMode.Standalone,
             arguments: static root => ["--backup-dir", Path.Combine(root, "backups"), "--backup-changes", "1h"]);
         var silo = disks.Silos[0];
         // That is too little for a margin file, whose room would end the shortage.
@@ -114,7 +114,7 @@ public sealed class SharedVolumeTests
     public async Task Backup_that_does_not_fit_costs_no_history_and_leaves_no_file()
     {
         await using var disks = await SmallDisks.StartAsync(
-            ClusterMode.Standalone, hasValueFiles: false, fileSystem: "ext4",
+            ClusterMode.Standalone, fileSystem: "ext4",
             arguments: static root =>
                 ["--backup-dir", Path.Combine(root, "data/backups"), "--backup-interval", "1h", "--backup-changes", "false"]);
         var (silo, backups) = (disks.Silos[0], disks.PathOf("data/backups"));
@@ -139,7 +139,7 @@ public sealed class SharedVolumeTests
     public async Task Transfer_that_does_not_fit_is_reported_and_leaves_the_margin()
     {
         await using var disks = await SmallDisks.StartAsync(
-            ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1, arguments: static _ => ["--log-retention", "1"]);
+            ClusterMode.Ensemble, smallDisks: 1, arguments: static _ => ["--log-retention", "1"]);
         var small = disks.Silos[0];
         await small.TerminateAsync(Wait.Timeout);
         Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
@@ -171,7 +171,7 @@ public sealed class SharedVolumeTests
     {
         using var disk = new FaultInjection();
         await using var disks = await SmallDisks.StartAsync(
-            ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1, disk.Environment,
+            ClusterMode.Ensemble, smallDisks: 1, disk.Environment,
             arguments: static _ => ["--log-retention", "1"]);
         var small = disks.Silos[0];
         await small.TerminateAsync(Wait.Timeout);
@@ -186,7 +186,8 @@ public sealed class SharedVolumeTests
         await Wait.UntilAsync(() => disk.Hits > 0, disks.Describe);
         // The links keep the replaced files from freeing any space.
         string other = Directory.CreateDirectory(Path.Combine(small.DataDirectory, "other")).FullName;
-        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && ln ../*.db* . && cat /dev/zero >file 2>/dev/null; true", other);
+        await SmallDisks.RunAsync(
+            "sh", "-c", "cd \"$0\" && cp -al ../*.db* ../segments-* . && cat /dev/zero >file 2>/dev/null; true", other);
 
         disk.Heal();
 
@@ -203,7 +204,7 @@ public sealed class SharedVolumeTests
     [InlineData("touch $(seq 32)", "no free inodes")]
     public async Task Start_and_backup_on_a_full_volume_name_the_cause_and_a_remedy(string fill, string cause)
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone);
         var silo = disks.Silos[0];
         Assert.Equal(1, await disks.GrowAsync(0, 1));
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
@@ -224,7 +225,7 @@ public sealed class SharedVolumeTests
     [Fact]
     public async Task Running_silo_names_a_lack_of_inodes_and_no_false_size()
     {
-        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone);
         var silo = disks.Silos[0];
         string other = Directory.CreateDirectory(Path.Combine(silo.DataDirectory, "other")).FullName;
         // The larger volume has room for the margin file, which needs an inode.
@@ -247,7 +248,7 @@ public sealed class SharedVolumeTests
         using var disk = new FaultInjection();
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
-        disk.ExceedQuota();
+        disk.ExceedQuota(FaultInjection.Checkpoint);
 
         silo.LaunchAgain();
 
@@ -256,30 +257,14 @@ public sealed class SharedVolumeTests
     }
 
     [SiloFact]
-    public async Task Growing_WAL_needs_no_room_for_its_index()
-    {
-        using var disk = new FaultInjection();
-        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
-        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        using var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, LogFile.Name), SqliteAccess.Read, 64);
-        reader.Execute("BEGIN; SELECT count(*) FROM log");
-        disk.FillDiskOf("*-shm");
-        for (int i = 0; i < 40; i++)
-            Assert.True((await client.CreateAsync($"/{i}", new byte[1_000_000])).IsOk);
-    }
-
-    [SiloTheory]
-    [InlineData(LogFile.Name)]
-    [InlineData(CheckpointFile.Name)]
-    public async Task WAL_that_outgrows_its_index_on_a_full_disk_ends_no_silo(string file)
+    public async Task WAL_that_outgrows_its_index_on_a_full_disk_ends_no_silo()
     {
         using var disk = new FaultInjection();
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         client.KeepAlive(TimeSpan.FromSeconds(1));
         int created = 0;
-        using (var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, file), SqliteAccess.Read, 64))
+        using (var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, CheckpointFile.Name), SqliteAccess.Read, 64))
         {
             reader.Execute("BEGIN; SELECT count(*) FROM state");
             disk.FillDiskOf("*-shm");
@@ -288,8 +273,7 @@ public sealed class SharedVolumeTests
             await silo.ExpectOutputAsync("no room for the index of its WAL");
             disk.Heal();
             await Wait.UntilAsync(async () => (await client.CreateAsync("/last", [1])).IsOk, s_recovery, () => silo.Output);
-            if (file == CheckpointFile.Name)
-                await silo.ExpectOutputAsync("Checkpoint updates work again");
+            await silo.ExpectOutputAsync("Checkpoint updates work again");
         }
 
         await silo.KillAsync();

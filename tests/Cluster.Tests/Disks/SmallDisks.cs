@@ -28,14 +28,14 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
     /// <summary>In an ensemble, only the first <paramref name="smallDisks"/> servers get a small volume.</summary>
     /// <remarks><paramref name="arguments"/> receives a temporary folder on a large volume.</remarks>
     public static async Task<SmallDisks> StartAsync(
-        ClusterMode mode, bool hasValueFiles, int smallDisks = 3, IReadOnlyDictionary<string, string>? environment = null,
-        string fileSystem = "tmpfs", Func<string, string[]>? arguments = null)
+        ClusterMode mode, int smallDisks = 3, IReadOnlyDictionary<string, string>? environment = null,
+        string fileSystem = "tmpfs", Func<string, string[]>? arguments = null, SiloVersion? version = null)
     {
         var disks = new SmallDisks(environment ?? new Dictionary<string, string>(), fileSystem);
         disks._arguments = arguments?.Invoke(disks._directory.Path) ?? [];
         try
         {
-            var version = hasValueFiles ? References.Silo : SiloVersion.Current;
+            version ??= SiloVersion.Current;
             await (mode == ClusterMode.Ensemble ? disks.StartEnsembleAsync(version, smallDisks) : disks.StartSiloAsync(version));
             return disks;
         }
@@ -71,14 +71,6 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
         await using var client = await ConnectAsync(silo);
         await Parallel.ForAsync(0, megabytes, new ParallelOptions { MaxDegreeOfParallelism = Writers }, async (i, _) =>
             Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync($"/{i % znodes}", _value)).Error));
-    }
-
-    /// <summary>Sets one znode again and again, until a write is rejected.</summary>
-    /// <returns>How many writes were accepted.</returns>
-    public async Task<int> TryRewriteAsync(int znode, int megabytes)
-    {
-        await using var client = await ConnectAsync();
-        return await CountAcceptedAsync(megabytes, async _ => (await client.SetDataAsync($"/{znode}", _value)).Error);
     }
 
     /// <summary>Like <see cref="RewriteAsync"/>, but a rejected write is repeated for up to a minute.</summary>

@@ -1,6 +1,7 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Coordination.Storage;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Cluster.Tests.Disks;
@@ -24,7 +25,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
 
     internal IReadOnlyList<FaultInjection> Disks => disks;
 
-    internal static async Task<SupervisedService> StartAsync(ClusterMode mode, bool hasReferences)
+    internal static async Task<SupervisedService> StartAsync(ClusterMode mode)
     {
         FaultInjection[] disks = [new(), new(), new()];
         var options = ClusterOptions.LongTimeouts with
@@ -32,7 +33,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
             Environment = silo => disks[silo].Environment,
             Arguments = static _ => ["--log-retention", "1"],
         };
-        var service = new SupervisedService(await TestCluster.StartAsync(mode, options.WithReferences(hasReferences)), disks);
+        var service = new SupervisedService(await TestCluster.StartAsync(mode, options), disks);
         await service.VerifyAsync();
         return service;
     }
@@ -70,7 +71,6 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
             await SuperviseUntilAsync(
                 $"silo {silo} serves", async () => await TryWriteAsync(silo) && await TryAsync(silo, CheckWritesAsync));
         }
-        await References.ExpectAsync(Silos);
 
         async Task<bool> CheckWritesAsync(RawZooKeeperClient client)
         {
@@ -109,14 +109,14 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
     internal async Task LeaveBehindAsync(int victim, int writer)
     {
         await Silos[victim].KillAsync();
-        long last = ReadLog(Silos[victim], "max");
+        long last = ReadLog(Silos[victim]).Last;
         // A leader also sends trimmed rows while it has them in memory.
         long uncached = CachedRowBytes + LargeWrite;
         // A silo can still be stopping because of the previous fault.
         await SuperviseUntilAsync(
             "the log is trimmed",
             async () => await TryWriteAsync(writer, LargeWrite) && (uncached -= LargeWrite) < 0
-                && Silos.Where((_, silo) => silo != victim).All(silo => ReadLog(silo, "min") > last + 1),
+                && Silos.Where((_, silo) => silo != victim).All(silo => ReadLog(silo).First > last + 1),
             staysDown: victim);
     }
 
@@ -151,11 +151,10 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
         Array.ForEach(disks, static disk => disk.Dispose());
     }
 
-    private static long ReadLog(SiloProcess silo, string aggregate)
+    private static (long First, long Last) ReadLog(SiloProcess silo)
     {
-        using var log = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, LogFile.Name), SqliteAccess.Read, cacheKilobytes: 64);
-        log.KeepWalOnClose();
-        return long.Parse(log.QueryText($"SELECT {aggregate}(position) FROM log")!, CultureInfo.InvariantCulture);
+        using var log = IStoredLog.Open(silo.DataDirectory, isInUse: true);
+        return (log.ReadLastTrimmed().Position + 1, log.ReadTail().Position);
     }
 
     private async Task<bool> TryAsync(int silo, Func<RawZooKeeperClient, Task<bool>> use)

@@ -16,16 +16,24 @@ internal sealed class TearingDisk
     public static TearingDisk Of(string folder)
     {
         var disk = new TearingDisk();
+        CallsOf(folder).ForEach(disk.Apply);
+        return disk;
+    }
+
+    /// <summary>Returns calls that create the content of a real folder durably.</summary>
+    public static List<DiskCall> CallsOf(string folder)
+    {
+        var calls = new List<DiskCall>();
         foreach (string path in Directory.GetFileSystemEntries(folder, "*", SearchOption.AllDirectories).Order())
         {
             string name = Path.GetRelativePath(folder, path);
-            disk.Apply(new DiskCall(File.Exists(path) ? CallKind.CreateFile : CallKind.CreateFolder, name));
+            calls.Add(new DiskCall(File.Exists(path) ? CallKind.CreateFile : CallKind.CreateFolder, name));
             if (File.Exists(path))
-                disk.Apply(new DiskCall(CallKind.Write, name, 0, File.ReadAllBytes(path)));
-            disk.Flush(disk.Find(name));
-            disk.Flush(disk.EntryOf(name).Folder);
+                calls.Add(new DiskCall(CallKind.Write, name, 0, File.ReadAllBytes(path)));
+            calls.Add(new DiskCall(CallKind.Flush, name));
+            calls.Add(new DiskCall(CallKind.Flush, Path.GetDirectoryName(name)!));
         }
-        return disk;
+        return calls;
     }
 
     public void Apply(DiskCall call)

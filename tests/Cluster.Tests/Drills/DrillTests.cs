@@ -24,18 +24,16 @@ public sealed class DrillTests(ITestOutputHelper output)
     private const string DataFolder = "/var/lib/private/coordination";
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task Ensemble_is_restored_by_the_numbered_steps(bool hasReferences, bool doCopiesFail)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Ensemble_is_restored_by_the_numbered_steps(bool doCopiesFail)
     {
         var steps = await ReadStepsAsync();
         using var site = new SecuredSite();
-        await using var ensemble = await EnsembleCluster.StartAsync(site.Options.WithReferences(hasReferences));
+        await using var ensemble = await EnsembleCluster.StartAsync(site.Options);
         foreach (var silo in ensemble.Silos)
             silo.Version = silo.Version.With("--no-founding", "true");
         var disaster = await LoseAllAsync(site, ensemble, doCopiesFail);
-        await References.ExpectAsync(ensemble.Silos);
         var log = ReadLog(ensemble);
 
         // The test takes the place of systemd in the steps 1 and 7, and of SSH. BackupProgramTests run step 4 with S3.

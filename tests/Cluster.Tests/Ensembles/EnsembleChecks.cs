@@ -32,6 +32,21 @@ internal static class EnsembleChecks
         return ensemble.OperateAsync(silo, 0, advice.Groups[1].Value.Split(' '));
     }
 
+    /// <summary>Gives a server another version and an empty folder, as in the rollback of docs/operate/upgrading.md.</summary>
+    public static async Task ReplaceFolderAsync(this EnsembleCluster ensemble, int index, SiloVersion version)
+    {
+        var silo = ensemble.Silos[index];
+        int other = (index + 1) % ensemble.Silos.Count;
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        Directory.Move(silo.DataDirectory, ensemble.PathOf($"aside{index}"));
+        silo.Version = version;
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync("had another data folder");
+        await ensemble.OperateAsync(other, 0, "replace", $"{index + 1}");
+        await ensemble.HealthyRolesAsync(other);
+        await silo.WaitUntilStartedAsync();
+    }
+
     /// <summary>Waits until the status has no problems, and returns the roles by server id.</summary>
     public static async Task<Dictionary<int, string>> HealthyRolesAsync(this EnsembleCluster ensemble, int silo)
     {

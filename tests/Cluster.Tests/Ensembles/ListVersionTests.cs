@@ -23,7 +23,8 @@ public sealed class ListVersionTests
         Assert.Equal(added, version);
         Assert.Equal(ErrorCode.BadVersion, (await ReconfigureAsync(ensemble, 0, ensemble.LineOf(0), before)).Error);
 
-        await RestartAsync(1, released);
+        await ensemble.ReplaceFolderAsync(1, released);
+        await ExpectAgreementAsync();
         Assert.Equal(added, version);
 
         async Task<long> AddObserverAsync()

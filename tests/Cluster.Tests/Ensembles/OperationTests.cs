@@ -54,8 +54,7 @@ public sealed class OperationTests(ITestOutputHelper output)
         var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
         await copied.KillAsync();
         using var copy = new TemporaryDirectory();
-        foreach (string file in Directory.GetFiles(copied.DataDirectory))
-            File.Copy(file, copy.Combine(Path.GetFileName(file)));
+        DataFiles.Copy(copied.DataDirectory, copy.Path);
         await copied.StartAgainAsync();
         Assert.Empty(FindBackups("*"));
         await ensemble.CreateAsync(1, "/after-the-copy");
@@ -246,9 +245,7 @@ public sealed class OperationTests(ITestOutputHelper output)
 
     private static long FirstPosition(string folder)
     {
-        using var reader = new Storage.Sqlite.LogReader(
-            Storage.Sqlite.SqliteDatabase.Open(
-                Path.Combine(folder, "log.db"), Storage.Sqlite.SqliteAccess.Read, cacheKilobytes: 64));
-        return reader.ReadState().Trimmed.Position + 1;
+        using var log = Storage.Reading.IStoredLog.Open(folder, isInUse: true);
+        return log.ReadLastTrimmed().Position + 1;
     }
 }

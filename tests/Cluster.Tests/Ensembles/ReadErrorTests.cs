@@ -33,7 +33,7 @@ public sealed class ReadErrorTests : IDisposable
 
         // All servers, beyond the limit. One also starts again meanwhile.
         await Task.WhenAll(
-            SuspendAsync(ensemble, 0, FaultInjection.Log), SuspendAsync(ensemble, 1, "*/log.db-wal"),
+            SuspendAsync(ensemble, 0, FaultInjection.Log), SuspendAsync(ensemble, 1, FaultInjection.Segments),
             SuspendAsync(ensemble, 2, "*/@(log.db*|checkpoint.db*|member)"));
         await ensemble.Silos[2].KillAsync();
         ensemble.Silos[2].LaunchAgain();

@@ -46,7 +46,7 @@ public sealed class RepairTests(ITestOutputHelper output)
         await ensemble.OperateAsync(0, 0, "transfer", "2");
         await behind.KillAsync();
         await WriteAsync(ensemble, "/in-the-log", "<OLD ROW>", megabytes: 6);
-        Spoil(leader.DataDirectory, "log.db", "<OLD ROW>");
+        DataFiles.DamageLog(leader.DataDirectory, "<OLD ROW>");
         behind.LaunchAgain();
         await leader.ExpectOutputAsync("Repaired the data");
         Assert.Contains("in-the-log", await behind.ListAsync());
@@ -96,36 +96,20 @@ public sealed class RepairTests(ITestOutputHelper output)
         await ensemble.HealthyRolesAsync(0);
     }
 
-    [Theory]
-    [InlineData(false, "it cannot use its log, and keeps the files")]
-    [InlineData(true, "Moving the files to the subfolder")]
-    public async Task Failed_write_ends_the_id_without_a_majority_only_after_lost_rows(bool losesRow, string message)
+    [Fact]
+    public async Task Server_whose_running_log_is_zeroed_keeps_its_id_until_a_majority_repairs_it()
     {
-        await using var ensemble = await StartAsync("--verify-rate", "0");
+        await using var ensemble = await StartAsync("--verify-rate", "50");
         var (failing, third) = (ensemble.Silos[1], ensemble.Silos[2]);
         await ensemble.HealthyRolesAsync(0);
         await third.KillAsync();
         await ensemble.CreateAsync(0, "/kept");
         long id = MemberFile.Read(failing.DataDirectory)!.Folder;
-        string log = Path.Combine(failing.DataDirectory, "log.db");
-        if (losesRow)
-        {
-            using var file = SqliteDatabase.Open(log, SqliteAccess.WriteSynced, 64);
-            file.Execute("DELETE FROM log WHERE position = (SELECT max(position) FROM log)");
-        }
-        else
-        {
-            // Without its index, SQLite drops its cache.
-            foreach (string path in (string[])[log, $"{log}-wal", $"{log}-shm"])
-            {
-                using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-                RandomAccess.Write(file, new byte[RandomAccess.GetLength(file)], 0);
-            }
-        }
+        foreach (string segment in DataFiles.Segments(failing.DataDirectory))
+            DataFiles.Write(segment, 0, new byte[new FileInfo(segment).Length]);
 
-        Assert.NotNull(await Record.ExceptionAsync(() => ensemble.CreateAsync(0, "/without-majority")));
-        await failing.ExpectOutputAsync(message);
-        Assert.Equal(losesRow, MemberFile.Read(failing.DataDirectory)!.Folder != id);
+        await failing.ExpectOutputAsync(".segment is damaged");
+        Assert.Equal(id, MemberFile.Read(failing.DataDirectory)!.Folder);
 
         third.LaunchAgain();
         await failing.ExpectOutputAsync("Repaired the data");

@@ -47,24 +47,21 @@ public sealed class SlowDiskTests
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public async Task Server_whose_disk_hangs_fails_the_status_and_is_not_ready(bool isLeader, bool hasReferences)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Server_whose_disk_hangs_fails_the_status_and_is_not_ready(bool isLeader)
     {
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         var options = ClusterOptions.LongTimeouts with
         {
             Arguments = silo => ["--http-port", $"{ports[silo]}", .. SiloOptions.AnonymousConsole],
         };
-        await using var ensemble = new EnsembleCluster(options.WithReferences(hasReferences));
+        await using var ensemble = new EnsembleCluster(options);
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
         int stalled = (await ensemble.FindLeaderAsync() + (isLeader ? 0 : 1)) % 3;
         int other = (stalled + 1) % 3;
         await ensemble.HealthyRolesAsync(other);
-        await References.ExpectAsync(ensemble.Silos);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         // No client writes, and the disk timeout has not passed.

@@ -8,17 +8,14 @@ public sealed class StoppedFolderTests
 {
     private const string Warning = "acknowledged writes can be missing";
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Majority_keeps_writes_and_sessions_and_a_minority_ends_the_sessions(bool hasReferences)
+    [Fact]
+    public async Task Majority_keeps_writes_and_sessions_and_a_minority_ends_the_sessions()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
         var (first, behind) = (ensemble.FolderOf(0), ensemble.FolderOf(2));
         await using var holder = await ensemble.ConnectAsync(0);
         Assert.True((await holder.CreateAsync("/held", null, CreateMode.Ephemeral)).IsOk);
         await ensemble.Silos[2].ListAsync();
-        await References.ExpectAsync(ensemble.Silos);
         string night = ensemble.PathOf("night");
         Assert.Matches("is in use by a server.*--servers", (await RunAsync(1, "backup", night, "--data-dir", first)).Error);
         Assert.False(File.Exists(night));
@@ -81,15 +78,13 @@ public sealed class StoppedFolderTests
         foreach (string path in (string[])["/kept", "/damaged", "/later", "/last"])
             Assert.True((await client.CreateAsync(path, null)).IsOk);
         await silo.KillAsync();
-        byte[] wal = File.ReadAllBytes(Path.Combine(source, "log.db-wal"));
-        wal[wal.AsSpan().IndexOf("/damaged"u8)] ^= 1;
-        File.WriteAllBytes(Path.Combine(source, "log.db-wal"), wal);
+        DataFiles.DamageLog(source, "/damaged");
 
         string[] restore = ["restore", night, "--data-dir", target, "--log", source, "--wait", "0"];
         string[][] commands = [restore, ["backup", target, "--data-dir", source], ["ensemble", "recover", "--data-dir", source]];
         foreach (string[] command in commands)
         {
-            Assert.Matches("log.db-wal is damaged.*--accept-loss", (await RunAsync(1, command)).Error);
+            Assert.Matches("is corrupt.*--accept-loss", (await RunAsync(1, command)).Error);
             Assert.False(Path.Exists(target));
         }
         string intact = $"{target}.backup";

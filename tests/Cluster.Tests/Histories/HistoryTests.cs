@@ -24,16 +24,6 @@ public sealed class HistoryTests(ITestOutputHelper output)
     };
 
     [Fact]
-    public Task Standalone_silo_keeps_all_promises_with_references() =>
-        RunAsync(static () => StandaloneFaults.StartAsync(IFaults.Options.WithReferences()), s_length);
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "soak")]
-    public Task Ensemble_keeps_all_promises_with_references() =>
-        RunAsync(static () => EnsembleFaults.StartAsync(IFaults.Options.WithReferences()), 4 * s_length);
-
-    [Fact]
     [Trait("Length", "release")]
     [Trait("Part", "soak")]
     public Task Ensemble_keeps_all_promises_for_two_minutes() => RunAsync(EnsembleFaults.StartAsync, TimeSpan.FromMinutes(2));
@@ -105,7 +95,6 @@ public sealed class HistoryTests(ITestOutputHelper output)
                 .DemandServiceAsync(faults.EndPoints, load.Faults.LastAt);
             load.Faults.Note("all silos have recovered");
             output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss, archive: faults.Archive));
-            await References.ExpectAsync(faults.Cluster.Silos);
             output.WriteLine($"{faults.Cluster.Output.AsSpan().Count("to the log grain on this silo")} terms of the log grain");
             if (faults.Cluster is EnsembleCluster ensemble)
                 Assert.False(ensemble.Output.Contains("failed unexpectedly", StringComparison.Ordinal), ensemble.Output);

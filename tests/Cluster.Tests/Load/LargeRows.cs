@@ -1,6 +1,6 @@
 using System.Net;
 using Coordination.Engine.Log;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Reading;
 
 namespace Coordination.Cluster.Tests.Load;
 
@@ -32,9 +32,8 @@ internal static class LargeRows
             return await DatabaseQuery.QueryAsync<bool>(
                 shared.Database, $"SELECT bool_or(get_byte(substr(body, 1, 1), 0) = 7) FROM \"{shared.Name}\".log");
         }
-        string path = Path.Combine(cluster.Silos[0].DataDirectory, LogFile.Name);
-        using var log = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 64);
-        log.KeepWalOnClose();
-        return log.QueryText("SELECT position FROM log WHERE length(body) < 100000 AND substr(body, 1, 1) = x'07'") is not null;
+        using var log = IStoredLog.Open(cluster.Silos[0].DataDirectory, isInUse: true);
+        return log.Read(log.ReadLastTrimmed(), long.MaxValue, default)
+            .Any(static row => row.Body.Length < 100_000 && LogFormat.HasDigest(row.Body.Span));
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using Coordination.Storage.Values;
 
 namespace Coordination.Cluster.Tests.Sharing;
 
@@ -32,27 +31,6 @@ public sealed class NeighbourTests
             Arguments = static _ => ["--connection-memory-limit", "8"],
         });
         await ServeBesideNoiseAsync(cluster, (await LogGrainTerms.FindWriterAsync(cluster.Silos) + 1) % 3);
-    }
-
-    [SiloFact]
-    public Task Quiet_client_is_served_by_a_silo_with_value_files() => ServeWithValueFilesAsync(ClusterMode.Standalone);
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "loads")]
-    public Task Quiet_client_is_served_by_an_ensemble_with_value_files() => ServeWithValueFilesAsync(ClusterMode.Ensemble);
-
-    private static async Task ServeWithValueFilesAsync(ClusterMode mode)
-    {
-        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
-        {
-            Version = References.Silo,
-            NeedsNewProcesses = true,
-            Arguments = static _ => ["--connection-memory-limit", "8"],
-        });
-        await ServeBesideNoiseAsync(cluster, 0);
-        // Later noise can have trimmed the references.
-        Assert.NotEmpty(ValueFileNames.List(cluster.Silos[0].DataDirectory));
     }
 
     private static async Task ServeBesideNoiseAsync(ITestCluster cluster, int index)

@@ -12,6 +12,7 @@ namespace Coordination.Cluster.Tests.Upgrading;
 internal static class ReleasedBuild
 {
     internal const string SiloProject = "src/Silo";
+    internal const string ToolProject = "src/Tool";
     internal const string ClientProject = "tests/Cluster.OrleansClient";
 
     // ReadyToRun compiles only the release's own assemblies: see UseCompiledLibraries.

@@ -55,7 +55,8 @@ public sealed class ReleasedPasswordTests : IDisposable
     public async Task Tickets_of_both_versions_are_valid_at_silos_of_the_other()
     {
         var released = await ReleasedVersion.LatestAsync();
-        await using var cluster = await StartAsync(released.Cluster);
+        // On PostgreSQL, where the released version can return to the same data.
+        await using var cluster = await StartAsync(released.Cluster, ClusterMode.LogGrain);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.AddCoordinationOrleansClient(ConnectionStringOf(cluster), options => options with
         {
@@ -122,10 +123,10 @@ public sealed class ReleasedPasswordTests : IDisposable
     private static string ConnectionStringOf(ITestCluster cluster) =>
         $"{string.Join(',', cluster.Gateways)};Cluster={cluster.Options.Name}";
 
-    private async Task<ITestCluster> StartAsync(ClusterOptions options)
+    private async Task<ITestCluster> StartAsync(ClusterOptions options, ClusterMode mode = ClusterMode.Ensemble)
     {
         await File.WriteAllTextAsync(UsersFile, $"billing:old\n{Monitor}");
-        return await TestCluster.StartAsync(ClusterMode.Ensemble, options with
+        return await TestCluster.StartAsync(mode, options with
         {
             TickTime = TimeSpan.FromSeconds(2),
             NeedsNewProcesses = true,

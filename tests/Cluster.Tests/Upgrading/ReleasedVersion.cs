@@ -33,6 +33,9 @@ internal sealed class ReleasedVersion
     /// machine they are declared dead within the short lease of other tests.</summary>
     internal ClusterOptions Cluster => new() { Version = Silo, Lease = ClusterOptions.Default.Lease };
 
+    /// <summary>Its command-line tool.</summary>
+    internal ProcessStartInfo Tool => BuiltProgram.StartInfo(Path.Combine(_folder, ToolProject, "coordination.dll"));
+
     /// <summary>Today's client program.</summary>
     internal static ProcessStartInfo CurrentClient => BuiltProgram.StartInfo(ClientProject, ClientAssembly);
 
@@ -40,7 +43,7 @@ internal sealed class ReleasedVersion
     internal ProcessStartInfo Client => BuiltProgram.StartInfo(Path.Combine(_folder, ClientProject, $"{ClientAssembly}.dll"));
 
     /// <summary>0.8.0, which runs beside today's version.</summary>
-    internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
+    internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ToolProject, ClientProject);
 
     /// <summary>The silo of 0.7.0, which must be stopped before today's version serves.</summary>
     internal static Task<ReleasedVersion> UnsupportedAsync() => OfAsync(UnsupportedCommit, SiloProject);

@@ -14,7 +14,7 @@ public sealed class CleanupJobTests
     {
         using var path = new TemporaryDirectory();
         await using var folder = DataFolder.Open(path.Path, Engine.Checkpoint.Genesis.State, Engine.Checkpoint.Genesis.Znodes());
-        string[] files = Directory.GetFiles(path.Path);
+        string[] files = Directory.GetFiles(path.Path, "*", SearchOption.AllDirectories);
         Assert.Contains(path.Combine("log.db"), files);
         Array.ForEach(files, static file => File.SetLastWriteTimeUtc(file, _longAgo));
 
@@ -24,10 +24,15 @@ public sealed class CleanupJobTests
     }
 
     [LinuxFact]
-    public async Task Deleted_log_is_reported_and_a_backup_saves_the_data()
+    public Task Deleted_log_is_reported_and_a_backup_saves_the_data() => DeleteAndSaveAsync("log.db");
+
+    [LinuxFact]
+    public Task Deleted_segment_is_reported_and_a_backup_saves_the_data() => DeleteAndSaveAsync("0000000001.segment");
+
+    private static async Task DeleteAndSaveAsync(string name)
     {
         await using var silo = await SiloProcess.StartAsync(Migrate.Silo with { NeedsNewProcess = true });
-        await DeleteAsync(silo, "log.db", remedy: "coordination backup FILE");
+        await DeleteAsync(silo, name, remedy: "coordination backup FILE");
 
         using var saved = new TemporaryDirectory();
         await RunAsync(silo, "backup", saved.Combine("backup"), "--digest", "super:secret");
@@ -52,7 +57,7 @@ public sealed class CleanupJobTests
     {
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         Assert.DoesNotContain("was deleted", await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout));
-        File.Delete(Path.Combine(silo.DataDirectory, name));
+        File.Delete(Directory.GetFiles(silo.DataDirectory, name, SearchOption.AllDirectories).Single());
         Assert.True((await client.CreateAsync("/later", [])).IsOk);
 
         await silo.ExpectOutputAsync($"{name} was deleted");

@@ -28,31 +28,17 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
 
     public sealed class SixthRelease() : StandaloneFolderTests("fda70cc3");
 
-    public sealed class SixthReleaseWithValueFiles() : StandaloneFolderTests("fda70cc3", "values-folder")
-    {
-        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
-    }
-
-    public sealed class SixthReleaseAfterValueFilesAreTurnedOff() : StandaloneFolderTests("fda70cc3", "values-folder");
+    public sealed class SixthReleaseWithValueFiles() : StandaloneFolderTests("fda70cc3", "values-folder");
 
     public sealed class SeventhRelease() : StandaloneFolderTests("5578a7aa");
 
-    public sealed class SeventhReleaseWithValueFiles() : StandaloneFolderTests("5578a7aa", "values-folder")
-    {
-        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
-    }
+    public sealed class SeventhReleaseWithValueFiles() : StandaloneFolderTests("5578a7aa", "values-folder");
 
     public sealed class EighthRelease() : StandaloneFolderTests("e62092d6");
 
-    public sealed class EighthReleaseWithValueFiles() : StandaloneFolderTests("e62092d6", "values-folder")
-    {
-        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
-    }
+    public sealed class EighthReleaseWithValueFiles() : StandaloneFolderTests("e62092d6", "values-folder");
 
     public sealed class NinthRelease() : StandaloneFolderTests("2a6ad46c");
 
-    public sealed class NinthReleaseWithValueFiles() : StandaloneFolderTests("2a6ad46c", "values-folder")
-    {
-        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
-    }
+    public sealed class NinthReleaseWithValueFiles() : StandaloneFolderTests("2a6ad46c", "values-folder");
 }

@@ -33,16 +33,13 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
     }
 
     [Theory]
-    [InlineData(Native, false)]
-    [InlineData(Wine, false)]
-    [InlineData(Wine, true)]
-    [InlineData(Arm, false)]
-    public async Task Write_survives_a_kill_of_the_silo(string platform, bool hasReferences)
+    [InlineData(Native)]
+    [InlineData(Wine)]
+    [InlineData(Arm)]
+    public async Task Write_survives_a_kill_of_the_silo(string platform)
     {
-        await ServeAndRunAsync(platform, hasReferences, "create", "/kept", Text);
-        string[] valueFiles = Directory.GetFiles(_folder.Path, "log.db-values-*", SearchOption.AllDirectories);
-        Assert.Equal(hasReferences, valueFiles.Any(static file => File.ReadAllText(file).Contains(Text, StringComparison.Ordinal)));
-        Assert.Contains(Text, await ServeAndRunAsync(platform, hasReferences, "get", "/kept"));
+        await ServeAndRunAsync(platform, "create", "/kept", Text);
+        Assert.Contains(Text, await ServeAndRunAsync(platform, "get", "/kept"));
     }
 
     [Fact]
@@ -123,18 +120,13 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
 
     private static string[] Connecting(string servers) => ["--servers", servers, "--timeout", "90"];
 
-    private async Task<string> ServeAndRunAsync(string platform, bool hasReferences, params string[] command)
+    private async Task<string> ServeAndRunAsync(string platform, params string[] command)
     {
         int port = FreePort.Take();
         // Under qemu, compiling the code of the first request outlasts the default timeout of a session.
         string[] patient = platform == Arm ? ["--tick-time=60000"] : [];
         var serve = await tool.StartInfoAsync(
             platform, tool.Assembly, ["serve", $"--client-port={port}", "--http-port=0", "--gateway-port=0", .. patient]);
-        if (hasReferences)
-        {
-            serve.ArgumentList.Add("--value-files=true");
-            serve.Environment["COORDINATION_TEST_VALUE_FILES"] = "4096";
-        }
         serve.WorkingDirectory = _folder.Path;
         await using var silo = new ChildProcess(serve);
         await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh") || silo.Exit.IsCompleted, MaxTime, () => silo.Output);

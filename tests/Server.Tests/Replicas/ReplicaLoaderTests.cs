@@ -5,7 +5,9 @@ using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
+using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Tests;
 using Microsoft.Data.Sqlite;
 
 namespace Coordination.Server.Tests.Replicas;
@@ -16,7 +18,7 @@ public sealed class ReplicaLoaderTests : IAsyncLifetime
 
     private readonly TempFolder _folder = new();
     private readonly SessionTracker _tracker = new(Guid.NewGuid(), _tick, new ServingPermission(_tick, TimeProvider.System));
-    private SqliteLog _log = null!;
+    private SegmentLog _log = null!;
     private SqliteCheckpoint _checkpoint = null!;
 
     private string LogPath => _folder.Combine("log.db");
@@ -26,9 +28,8 @@ public sealed class ReplicaLoaderTests : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         var incarnation = Guid.NewGuid();
-        SqliteLog.Create(LogPath, incarnation);
         SqliteCheckpoint.Create(CheckpointPath, incarnation, Genesis.State, Genesis.Znodes());
-        _log = SqliteLog.Open(LogPath);
+        _log = TestLog.Create(LogPath, incarnation: incarnation);
         _checkpoint = SqliteCheckpoint.Open(CheckpointPath);
         return ValueTask.CompletedTask;
     }
@@ -78,16 +79,7 @@ public sealed class ReplicaLoaderTests : IAsyncLifetime
     public async Task Damaged_row_is_reported()
     {
         await WriteAsync(60);
-        await _log.DisposeAsync();
-        using (var connection = new SqliteConnection($"Data Source={LogPath};Pooling=False"))
-        {
-            connection.Open();
-            using var command = connection.CreateCommand();
-            command.CommandText =
-                "update log set body = cast(substr(body, 1, length(body) - 1) || x'ff' as blob) where position = 17";
-            Assert.Equal(1, command.ExecuteNonQuery());
-        }
-        _log = SqliteLog.Open(LogPath);
+        DataFiles.DamageLog(_folder.Path, _log.Read(default, through: 17, default).Last().Body.Span);
         await AssertCorruptAsync("position 17");
     }
 

@@ -182,7 +182,7 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         {
         }
 
-        public void ReturnUnused(long maxCopied)
+        public void ReturnUnused()
         {
         }
 

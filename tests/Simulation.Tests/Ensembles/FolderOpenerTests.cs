@@ -26,8 +26,7 @@ public sealed class FolderOpenerTests : IDisposable
         var id = await JoinAsync(isOtherVoter: true);
         GiveUp();
         Assert.NotEqual(id, await ReopenAsync());
-        foreach (string file in Directory.GetFiles(_folder.Combine("damaged/1")))
-            File.Copy(file, _folder.Combine(Path.GetFileName(file)), overwrite: true);
+        DataFiles.Copy(_folder.Combine("damaged/1"), _folder.Path);
         Assert.Contains("has given up", Assert.Throws<UnusableLogException>(Open).Message);
     }
 

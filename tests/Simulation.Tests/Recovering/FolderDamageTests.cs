@@ -17,15 +17,16 @@ public sealed class FolderDamageTests : IDisposable
 
     [Theory]
     [InlineData(0, 22)]
-    [InlineData(30, 30)]
-    public async Task Damaged_WAL_is_reported_and_read_as_far_as_possible(int checkpoint, long end)
+    [InlineData(30, 42)]
+    public async Task Lost_frame_is_reported_and_read_as_far_as_possible(int checkpoint, long end)
     {
         string path = await _folders.CreateAsync(1, _log, checkpoint: checkpoint);
-        Damage(path, "log.db-wal", "/order-20");
+        var (segment, body) = DataFiles.FindInLog(path, _log.Rows[22].Body.Span)!.Value;
+        DataFiles.Write(segment, body - 20, new byte[40]);
         string[] before = Hashes(path);
         using (var folders = Accept(path))
             Assert.Equal(end, (await LoadAsync(folders)).Tail.Position);
-        Assert.EndsWith("log.db-wal is damaged: rows after position 22 are lost", Assert.Single(_damage));
+        Assert.EndsWith(".segment is damaged: rows or votes after position 22 are lost", Assert.Single(_damage));
         Assert.Equal(before, Hashes(path));
     }
 
@@ -33,7 +34,7 @@ public sealed class FolderDamageTests : IDisposable
     public async Task Interrupted_last_commit_is_no_damage()
     {
         string path = await _folders.CreateAsync(1, _log);
-        Damage(path, "log.db-wal", "/order-39");
+        DataFiles.DamageLog(path, "/order-39");
         using var folders = Open(path);
         Assert.Equal(41, folders.Chosen.ReadTail().Position);
     }
@@ -45,7 +46,7 @@ public sealed class FolderDamageTests : IDisposable
     {
         string path = await _folders.CreateAsync(1, _log, checkpoint: checkpoint);
         await Start(path).DisposeAsync();
-        Damage(path, "log.db", "/order-20");
+        DataFiles.DamageLog(path, "/order-20");
         using var folders = Accept(path);
         Assert.Contains("position 23 is corrupt", Assert.Single(_damage));
         Assert.Equal(end, (await LoadAsync(folders)).Tail.Position);
@@ -60,7 +61,7 @@ public sealed class FolderDamageTests : IDisposable
     public async Task Commit_and_checkpoint_prove_the_loss_of_the_last_row(int commit, int checkpoint, string cause)
     {
         string path = await _folders.CreateAsync(1, _log, commit, checkpoint);
-        Damage(path, "log.db-wal", "/order-39");
+        DataFiles.DamageLog(path, "/order-39");
         using var folders = FolderSet.Open([path], needsCheckpoint: false, _damage.Add, default);
         Assert.Contains(cause, Assert.Single(_damage));
     }
@@ -81,6 +82,20 @@ public sealed class FolderDamageTests : IDisposable
     }
 
     [Fact]
+    public async Task Checkpoint_is_read_without_the_segments_but_not_beside_other_folders()
+    {
+        string path = await _folders.CreateAsync(1, _log, checkpoint: 30);
+        Directory.Delete(Path.GetDirectoryName(DataFiles.Bounds(path))!, recursive: true);
+        using (var alone = Accept(path))
+            Assert.Equal(30, (await LoadAsync(alone)).Tail.Position);
+        Assert.Matches("segments-.* is missing", Assert.Single(_damage));
+
+        string intact = await _folders.CreateAsync(2, _log);
+        using var both = Accept(path, intact);
+        Assert.Equal(intact, Assert.Single(both.Folders).Path);
+    }
+
+    [Fact]
     public async Task Log_is_read_without_its_checkpoint()
     {
         string path = await _folders.CreateAsync(1, _log);
@@ -91,22 +106,24 @@ public sealed class FolderDamageTests : IDisposable
     }
 
     [Theory]
-    [InlineData("log.db-wal", 1)]
-    [InlineData("log.db", 2)]
-    [InlineData("checkpoint.db", 3)]
-    public async Task Command_accepts_only_what_a_start_loads_after_random_damage(string file, int seed)
+    [InlineData("*.segment", false, 1)]
+    [InlineData("*.segment", true, 2)]
+    [InlineData("log.db", true, 3)]
+    [InlineData("checkpoint.db", true, 3)]
+    public async Task Command_accepts_only_what_a_start_loads_after_random_damage(string pattern, bool isStopped, int seed)
     {
         string original = await _folders.CreateAsync(1, _log, commit: 30, checkpoint: 30);
-        if (file != "log.db-wal")
+        if (isStopped)
             await Start(original).DisposeAsync();
         var random = new Random(seed);
         int rejected = 0;
         for (int run = 0; run < 40; run++)
         {
             string path = _folders.Copy(original);
-            byte[] bytes = File.ReadAllBytes(Path.Combine(path, file));
-            bytes[random.Next(bytes.Length)] ^= (byte)random.Next(1, 256);
-            File.WriteAllBytes(Path.Combine(path, file), bytes);
+            string file = Directory.GetFiles(path, pattern, SearchOption.AllDirectories).Single();
+            byte[] bytes = File.ReadAllBytes(file);
+            bytes[random.Next(bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1)] ^= (byte)random.Next(1, 256);
+            File.WriteAllBytes(file, bytes);
             if (await TryReadAsync(path) is not { } tail)
             {
                 rejected++;

@@ -5,7 +5,6 @@ using Coordination.Ensemble.Servers;
 using Coordination.Server;
 using Coordination.Server.Backups;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
 using static Coordination.Simulation.Tests.Recovering.TestFolders;
 
 namespace Coordination.Simulation.Tests.Recovering;
@@ -37,10 +36,10 @@ public sealed class FolderRecoveryTests : IDisposable
         Assert.Equal((sessions, 2), (state.Sessions.Count, Zxid.EpochOf(state.LastZxid)));
         Assert.Equal(endsSessions, state.Tree.Find("/lock"u8) is null);
         Assert.NotNull(state.Tree.Find("/kept"u8));
-        Assert.Null(started.SqliteLog.ReadRaft());
+        Assert.Null(started.SegmentLog.ReadRaft());
         Assert.Null(MemberFile.Read(latest));
         Assert.Equal(log.Ensemble, Assert.Single(PredecessorFile.Read(latest)!));
-        Assert.False(started.SqliteLog.AllowsFounding);
+        Assert.False(started.SegmentLog.AllowsFounding);
     }
 
     [Theory]
@@ -52,7 +51,7 @@ public sealed class FolderRecoveryTests : IDisposable
         using var folders = Open(paths);
         var recovery = new FolderRecovery(folders);
         await using (var server = Start(paths[started]))
-            server.SqliteLog.Replace([_log.Create("/later").Rows[^1]], _log.Tail, raft: null);
+            server.SegmentLog.Replace([_log.Create("/later").Rows[^1]], _log.Tail, raft: null);
 
         var failure = await Assert.ThrowsAsync<DataFolderException>(
             () => recovery.CompleteAsync([_log.Elect(2).Rows[^1]], allowsFounding: false));
@@ -68,14 +67,14 @@ public sealed class FolderRecoveryTests : IDisposable
         await RecoverAsync([path], endsSessions: true, allowsFounding: true);
         Assert.True(new FoundingFile(path).IsFolderOfEnsemble());
         await using (var waiting = Start(path))
-            waiting.SqliteLog.Replace([], default, new RaftRow(1, 11));
+            waiting.SegmentLog.Replace([], default, new RaftRow(1, 11));
 
         await using var founder = Start(path);
-        Assert.True(founder.SqliteLog.AllowsFounding);
-        founder.SqliteLog.Replace([], default, new RaftRow(1, 11) { Term = 3 });
+        Assert.True(founder.SegmentLog.AllowsFounding);
+        founder.SegmentLog.Replace([], default, new RaftRow(1, 11) { Term = 3 });
 
         await using var afterKill = Start(_folders.Copy(path));
-        Assert.False(afterKill.SqliteLog.AllowsFounding);
+        Assert.False(afterKill.SegmentLog.AllowsFounding);
     }
 
     [Theory]

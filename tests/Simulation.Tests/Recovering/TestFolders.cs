@@ -7,7 +7,6 @@ using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Server;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
 
 namespace Coordination.Simulation.Tests.Recovering;
 
@@ -35,39 +34,37 @@ internal sealed class TestFolders : IDisposable
     }
 
     public static string[] Hashes(string folder) =>
-        [.. DataFiles(folder).Select(static file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}")];
+        [.. ListFiles(folder).Select(static file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}")];
 
-    /// <summary>Writes each row with its own commit, which stays in the WAL.</summary>
+    /// <summary>Writes each row in its own frame, which the bounds do not cover yet.</summary>
     public async Task<string> CreateAsync(int server, TestLog log, int commit = 2, int checkpoint = 0, long? folderId = null)
     {
         await using var folder = Start(NewPath());
+        byte[] bounds = DataFiles.Read(DataFiles.Bounds(folder.Path));
         var state = log.Rows.Take(commit).Select(static row => new RowEntry(row).State).LastOrDefault(static each => each != null);
-        folder.SqliteLog.Replace([], default, new RaftRow(server, folderId ?? server)
+        folder.SegmentLog.Replace([], default, new RaftRow(server, folderId ?? server)
         {
             Term = Zxid.EpochOf(log.Tail.LastZxid),
             Commit = commit,
             Ensemble = state is null ? "" : Encoding.UTF8.GetString(EnsembleJson.Encode(state)),
         });
         foreach (var row in log.Rows)
-            folder.SqliteLog.Replace([row], folder.SqliteLog.ReadTail(), raft: null);
+            folder.SegmentLog.Replace([row], folder.SegmentLog.ReadTail(), raft: null);
         var builder = new CheckpointBuilder(Genesis.State);
         foreach (var row in log.Rows.Take(checkpoint))
             builder.Fold(row.Position, row.Checksum, row.Body);
         if (checkpoint > 0)
             Assert.True(await folder.Checkpoint.AdvanceAsync(builder.ToDelta(new Dictionary<long, byte[]?>(), null), default));
         new MemberFile(server, folderId ?? server, []).Write(folder.Path);
-        return Copy(folder.Path);
+        string copy = Copy(folder.Path);
+        DataFiles.Write(DataFiles.Bounds(copy), 0, bounds);
+        return copy;
     }
 
     public string Copy(string folder)
     {
-        string copy = Directory.CreateDirectory(NewPath()).FullName;
-        foreach (string file in DataFiles(folder))
-        {
-            using var source = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            using var target = File.Create(Path.Combine(copy, Path.GetFileName(file)));
-            source.CopyTo(target);
-        }
+        string copy = NewPath();
+        DataFiles.Copy(folder, copy);
         return copy;
     }
 
@@ -75,6 +72,6 @@ internal sealed class TestFolders : IDisposable
 
     public void Dispose() => _root.Dispose();
 
-    private static IEnumerable<string> DataFiles(string folder) => Directory.GetFiles(folder)
+    private static IEnumerable<string> ListFiles(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
         .Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal) && new FileInfo(file).Length > 0).Order();
 }

@@ -82,9 +82,7 @@ public sealed class BackupFolderTests : IDisposable
     public async Task Services_of_one_name_ignore_the_files_of_each_other()
     {
         var first = await OpenAsync("first");
-        Directory.CreateDirectory(_temp.File("copy"));
-        foreach (string file in Directory.GetFiles(_temp.File("first")))
-            File.Copy(file, System.IO.Path.Combine(_temp.File("copy"), System.IO.Path.GetFileName(file)));
+        DataFiles.Copy(_temp.File("first"), _temp.File("copy"));
         await WriteAsync(first, 0);
         Assert.Equal(s_time, (await OpenAsync("first")).FindLatest(s_time));
         Directory.Delete(_temp.File("first"), recursive: true);

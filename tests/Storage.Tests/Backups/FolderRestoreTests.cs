@@ -21,7 +21,8 @@ public sealed class FolderRestoreTests : IDisposable
     public async Task Restored_folder_has_the_rows_and_continues_its_log()
     {
         await FolderRestore.RunAsync(Folder, Content(Delta([Changes.Add("/"), Changes.Add("/a", "1")], ("c", 5)), Delta([Changes.Delete("/a")])), default);
-        Assert.Equal(["checkpoint.db", "lock", "log.db"], Directory.GetFileSystemEntries(Folder).Select(Path.GetFileName).Order());
+        Assert.Equal(["checkpoint.db", "lock", "log.db"], Directory.GetFiles(Folder).Select(Path.GetFileName).Order());
+        Assert.StartsWith("segments-", Path.GetFileName(Assert.Single(Directory.GetDirectories(Folder))));
         await using (var folder = Open())
         {
             Assert.Equal(s_state, await folder.Checkpoint.ReadStateAsync(default));

@@ -111,7 +111,7 @@ internal static class WriteHoldings
     {
         var calls = new List<Task>();
         await load.Silo.WaitUntilSteadyAsync();
-        load.Silo.Disk.Hang(FileCalls.Flush, "*/log.db-wal");
+        load.Silo.Disk.Hang(FileCalls.Flush, FaultInjection.Segments);
         var first = load.Writer.CallAsync(Frames.SetData(0, load.Root, null));
         load.AtEnd(async () =>
         {

@@ -83,27 +83,17 @@ public sealed class DataFolderTests
         using var directory = new TemporaryDirectory();
         await using (var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = directory.Path }))
             Assert.Equal(0, await silo.TerminateAsync(RunningSilo.Soon));
-        long before = await ReadUserVersionAsync(directory.Combine(file));
-        await using (var connection = Open(directory.Combine(file)))
-        {
-            var command = connection.CreateCommand();
-            command.CommandText = "PRAGMA user_version = 99";
-            await command.ExecuteNonQueryAsync();
-            // From the WAL into the file itself.
-            command.CommandText = "PRAGMA wal_checkpoint(TRUNCATE)";
-            await command.ExecuteNonQueryAsync();
-        }
+        // The last byte of the user version in SQLite's header.
+        DataFiles.Write(directory.Combine(file), 63, [99]);
 
         string line = await ExpectRejectionWithoutChangeAsync(directory.Path);
         Assert.Contains(file, line);
         Assert.Contains("format 99", line);
-        Assert.Equal(99, await ReadUserVersionAsync(directory.Combine(file)));
-        Assert.InRange(before, 1, 98);
     }
 
     [SiloTheory(Timeout = 180_000)]
     [InlineData("log.db", 0)]
-    [InlineData("log.db", 200)]
+    [InlineData("log.db", 100)]
     [InlineData("checkpoint.db", 200)]
     public async Task Folder_with_an_overwritten_file_is_rejected_unchanged(string file, int from)
     {
@@ -137,14 +127,15 @@ public sealed class DataFolderTests
         using var directory = new TemporaryDirectory();
         await using (var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = directory.Path }))
             Assert.Equal(0, await silo.TerminateAsync(RunningSilo.Soon));
-        using (var log = File.OpenWrite(directory.Combine("log.db")))
-            log.SetLength(4096);
+        string segment = DataFiles.Segments(directory.Path)[0];
+        using (var log = File.OpenWrite(segment))
+            log.SetLength(20);
         string line = await ExpectRejectionWithoutChangeAsync(directory.Path);
-        Assert.Contains($"{directory.Combine("log.db")} is damaged: it is truncated to ", line);
+        Assert.Contains($"{segment} is damaged", line);
     }
 
     [SiloFact(Timeout = 180_000)]
-    public async Task Overwritten_log_keeps_its_WAL_after_a_kill()
+    public async Task Overwritten_log_keeps_its_segments_after_a_kill()
     {
         using var directory = new TemporaryDirectory();
         await using (var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = directory.Path }))
@@ -154,16 +145,16 @@ public sealed class DataFolderTests
             await silo.KillAsync();
         }
 
-        string wal = directory.Combine("log.db-wal");
-        byte[] before = await File.ReadAllBytesAsync(wal);
+        string segment = DataFiles.Segments(directory.Path)[0];
+        byte[] before = await File.ReadAllBytesAsync(segment);
         Assert.NotEmpty(before);
         byte[] content = await File.ReadAllBytesAsync(directory.Combine("log.db"));
-        content.AsSpan(200).Fill(0x5a);
+        content.AsSpan(100).Fill(0x5a);
         await File.WriteAllBytesAsync(directory.Combine("log.db"), content);
         string line = await SiloCommand.ExpectRejectionAsync(Arguments(directory.Path));
         Assert.Contains("log.db", line);
         Assert.Contains("damaged", line);
-        Assert.Equal(before, await File.ReadAllBytesAsync(wal));
+        Assert.Equal(before, await File.ReadAllBytesAsync(segment));
         Assert.Equal(content, await File.ReadAllBytesAsync(directory.Combine("log.db")));
     }
 
@@ -217,13 +208,5 @@ public sealed class DataFolderTests
         var connection = new SqliteConnection($"Data Source={file};Pooling=False");
         connection.Open();
         return connection;
-    }
-
-    private static async Task<long> ReadUserVersionAsync(string file)
-    {
-        await using var connection = Open(file);
-        var command = connection.CreateCommand();
-        command.CommandText = "PRAGMA user_version";
-        return (long)(await command.ExecuteScalarAsync())!;
     }
 }

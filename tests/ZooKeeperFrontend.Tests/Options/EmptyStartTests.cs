@@ -1,6 +1,6 @@
 using Coordination.Hosting.Options;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Options;
 

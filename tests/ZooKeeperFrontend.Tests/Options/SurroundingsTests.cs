@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Coordination.Hosting;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Options;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Coordination.Hosting.Options;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Options;
 

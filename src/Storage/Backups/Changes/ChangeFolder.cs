@@ -19,7 +19,7 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     public DateTimeOffset OwnUntil => backups.OwnUntil;
 
     /// <summary>Measures the volume of a folder.</summary>
-    public Func<string, DiskSpace> MeasureSpace { get; init; } = static path => DiskSpace.Measure(path, logFile: null);
+    public Func<string, DiskSpace> MeasureSpace { get; init; } = static path => DiskSpace.Measure(path);
 
     public DiskSpace ReadSpace() => MeasureSpace(PrivateFiles.CreateFolder(backups.Location).FullName);
 
@@ -30,6 +30,14 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
         var paths = files.Select(static file =>
             Path.GetExtension(file.AsSpan()) is BackupFolder.Copied or BackupFolder.Copying ? file[..file.LastIndexOf('.')] : file);
         return [.. paths.Distinct().Select(path => Parse(path, files)).OfType<ChainLink>().OrderBy(static link => link.From)];
+    }
+
+    /// <summary>Finds the row with which the latest chain continues; <see cref="long.MaxValue"/> if there is no chain.</summary>
+    public long FindFirstUnsaved()
+    {
+        var links = List().FindAll(static link => !link.IsLost);
+        uint? chain = links.MaxBy(static link => link.Time)?.Chain;
+        return links.Where(link => link.Chain == chain).Max(static link => (long?)link.To + 1) ?? long.MaxValue;
     }
 
     /// <summary>Writes a change file, which gets its name when it is complete and durable.</summary>

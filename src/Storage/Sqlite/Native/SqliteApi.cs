@@ -104,9 +104,6 @@ internal static class SqliteApi
     public static extern int sqlite3_file_control(ConnectionHandle connection, nint schema, int operation, out nint value);
 
     [DllImport(Library, CallingConvention = Cdecl)]
-    public static extern int sqlite3_file_control(ConnectionHandle connection, nint schema, int operation, ref int value);
-
-    [DllImport(Library, CallingConvention = Cdecl)]
     public static extern int sqlite3_wal_autocheckpoint(ConnectionHandle connection, int pages);
 
     [DllImport(Library, CallingConvention = Cdecl)]

@@ -13,78 +13,124 @@ namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 
 /// <summary>Does to a folder all that a server does, and notes each step in the trace. It is the entry point of this assembly,
 /// because only a new process can preload flushes.c.</summary>
-internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, bool hasValueFiles, Random random)
+internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, Random random)
 {
+    private const string NextFolder = "next folder";
+
     // All rows from the first one, as a leader has them.
     private readonly List<LogRow> _rows = [];
     private ScriptedFolder _folder = null!;
     private FolderState _state;
     private int _repairs;
-    private bool _isPlain;
 
     private MemberFolder Member => _folder.Member!;
 
     private LogTail Tail => _rows.LastOrDefault().AsTail();
 
-    /// <summary>Runs the script in another process, and returns its calls.</summary>
-    public static async Task<List<DiskCall>> RecordAsync(string folder, bool isMember, bool hasValueFiles, int seed)
+    /// <summary>Runs the script in an empty folder.</summary>
+    public static async Task<Recording> RecordAsync(string folder, bool isMember, int seed)
+    {
+        var recording = new Recording([], await RunProcessAsync(nameof(RunAsync), folder, isMember, seed));
+        recording.AssertExplains(folder);
+        return recording;
+    }
+
+    /// <summary>Starts from each subfolder, and appends a row. A file NAME.step has the promises of the subfolder NAME.</summary>
+    public static async Task<List<Recording>> RecordStartsAsync(string parent, bool isMember, int seed)
+    {
+        var folders = Directory.GetDirectories(parent).Order()
+            .Select(static path => (Path: path, Before: TearingDisk.CallsOf(path))).ToList();
+        var calls = await RunProcessAsync(nameof(StartAsync), parent, isMember, seed);
+        int[] starts = [.. calls.Index().Where(static each => each.Item.Text == NextFolder).Select(static each => each.Index)];
+        return [.. folders.Select((folder, i) =>
+        {
+            var own = calls[(starts[i] + 1)..(i + 1 < starts.Length ? starts[i + 1] : calls.Count)];
+            var recording = new Recording(folder.Before, own.ConvertAll(call => call.Below(Path.GetFileName(folder.Path))));
+            recording.AssertExplains(folder.Path);
+            return recording;
+        })];
+    }
+
+    public static async Task<int> Main(string[] arguments)
+    {
+        if (arguments is not [nameof(FolderScript), var script, var folder, var records, var member, var seed])
+            return await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(arguments);
+        var (trace, random) = (new DiskTrace(folder, records), new Random(int.Parse(seed)));
+        if (script == nameof(RunAsync))
+        {
+            await new FolderScript(folder, trace, bool.Parse(member), random).RunAsync();
+            return 0;
+        }
+        foreach (string subfolder in Directory.GetDirectories(folder).Order())
+            await new FolderScript(subfolder, trace, bool.Parse(member), random).StartAsync();
+        return 0;
+    }
+
+    private static async Task<List<DiskCall>> RunProcessAsync(string script, string folder, bool isMember, int seed)
     {
         using var records = new TemporaryDirectory();
         var trace = new DiskTrace(folder, records.Path);
         var start = BuiltProgram.StartInfo(typeof(FolderScript).Assembly.Location);
-        Array.ForEach(
-            [nameof(FolderScript), folder, records.Path, $"{isMember}", $"{hasValueFiles}", $"{seed}"], start.ArgumentList.Add);
+        Array.ForEach([nameof(FolderScript), script, folder, records.Path, $"{isMember}", $"{seed}"], start.ArgumentList.Add);
         foreach (var (name, value) in trace.Environment)
             start.Environment[name] = value;
         await ClientProgram.RunAsync(start, "dotnet-sdk-11.0", Wait.Timeout);
         return trace.Take();
     }
 
-    public static async Task<int> Main(string[] arguments)
+    private async Task StartAsync()
     {
-        if (arguments is not [nameof(FolderScript), var folder, var records, var member, var values, var seed])
-            return await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(arguments);
-        await new FolderScript(folder, new(folder, records), bool.Parse(member), bool.Parse(values), new(int.Parse(seed)))
-            .RunAsync();
-        return 0;
+        trace.Note(NextFolder);
+        trace.Note(File.ReadAllText($"{path}.step"));
+        _folder = new ScriptedFolder(path, isMember);
+
+        // From here on, the folder must keep what this start has found.
+        _state = _folder.Read();
+        var previous = _state.Tail;
+        var row = ScriptedFolder.RowAfter(previous, Small(), random);
+        Begin(StepKind.Append, _state with { Tail = row.AsTail() });
+        await _folder.WriteAsync(previous, [row]);
+        await StopAsync();
     }
 
     private async Task RunAsync()
     {
         Begin(StepKind.Start, default);
-        _folder = new ScriptedFolder(path, isMember, hasValueFiles);
+        _folder = new ScriptedFolder(path, isMember);
         if (isMember)
             await VoteAsync();
-        // The trim frees more files than stay spare, and the next append recycles one.
+        // The next appends recycle the segments that a trim releases.
         await FillFilesAsync(4);
         await TrimAsync(isKilled: false);
         await FillFilesAsync(2);
         await TrimAsync(isKilled: true);
         await FillFilesAsync(1);
+        await KillDuringAppendAsync(ScriptedFolder.SegmentLength);
+        await FillFilesAsync(1);
+        await AppendAsync(ScriptedFolder.SegmentLength);
+        await AppendAsync(Small());
+        await KillDuringAppendAsync(length: 16);
         await CleanUpAsync();
         if (isMember)
         {
             await TruncateAsync();
             await RepairAsync();
         }
+        await StopAsync();
+    }
 
-        await FillFilesAsync(1);
-        Begin(StepKind.WayBack, _state);
-        await RestartAsync(writesValueFiles: false);
-        _folder.MoveValuesBack();
-        _isPlain = true;
-        // These overwrite the WAL from its start.
-        await FillFilesAsync(1);
+    private async Task StopAsync()
+    {
         Begin(StepKind.Stop, _state);
         await _folder.DisposeAsync();
     }
 
-    // The next appends begin new WALs.
+    // The next appends create new files, and the next checkpoint begins a new WAL.
     private async Task CleanUpAsync()
     {
         await TrimAsync(isKilled: false);
         Begin(StepKind.Cleanup, _state);
-        _folder.Files.SqliteLog.Shrink(maxCopied: long.MaxValue, minUnused: 0);
+        _folder.Files.SegmentLog.DeleteSpares();
         ((SqliteCheckpoint)_folder.Files.Checkpoint).TruncateWal();
         await FillFilesAsync(1);
         await TrimAsync(isKilled: false);
@@ -112,7 +158,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         _repairs++;
         Begin(StepKind.GiveUp, default);
         Member.GiveUp();
-        await RestartAsync(hasValueFiles);
+        await RestartAsync();
         Transfer(StepKind.Transfer);
         await FillFilesAsync(1);
 
@@ -130,13 +176,13 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         await FillFilesAsync(1);
     }
 
-    // Three rows for each file. The last one can make the file so long that it is cut when it becomes spare.
+    // Three rows for each segment. The last frame can be longer than the room that is left.
     private async Task FillFilesAsync(int files)
     {
         for (int file = 0; file < files; file++)
         {
             await AppendAsync(Small());
-            await AppendAsync(Small(), (ScriptedFolder.ValueFileLength / 2) + Small());
+            await AppendAsync(Small(), (ScriptedFolder.SegmentLength / 2) + Small());
         }
     }
 
@@ -173,19 +219,38 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
 
         Begin(isKilled ? StepKind.Kill : StepKind.Trim, _state with { Trimmed = Tail.Position - 1 });
         if (isKilled)
-            await KillDuringTrimAsync();
+            await KillDuringAsync(async () => await _folder.Files.Log.TrimAsync(Tail.Position, default));
         else
             await _folder.Files.Log.TrimAsync(Tail.Position, default);
-        Assert.Equal(_state, _folder.Read());
+        Assert.True(_folder.Read().Keeps(_state));
     }
 
-    // A failed flush leaves the log as a kill does: the next start finds a trim that is not durable.
-    private async Task KillDuringTrimAsync()
+    private async Task KillDuringAppendAsync(int length)
+    {
+        var previous = Tail;
+        var rows = AddRows(length);
+        Begin(StepKind.Kill, _state with { Tail = Tail });
+        await KillDuringAsync(() => _folder.WriteAsync(previous, rows));
+
+        // The flush of a new name can have failed first. A row that the start has found must not be lost later.
+        _state = _state with { Tail = _folder.Read().Tail };
+        _rows.RemoveAll(row => row.Position > _state.Tail.Position);
+    }
+
+    // A failed flush leaves the log as a kill does: the next start finds a write that is not durable.
+    private async Task KillDuringAsync(Func<Task> write)
     {
         trace.FailFlushes();
-        await Assert.ThrowsAsync<LogCorruptException>(async () => await _folder.Files.Log.TrimAsync(Tail.Position, default));
+        await Assert.ThrowsAsync<LogCorruptException>(write);
+        await RestartAsync();
+    }
+
+    private async Task RestartAsync()
+    {
+        _folder.Files.SegmentLog.Close();
         trace.Heal();
-        await RestartAsync(hasValueFiles);
+        await _folder.DisposeAsync();
+        _folder = new ScriptedFolder(path, isMember);
     }
 
     // The checkpoint ends with the first row. The transfer has two more, and an append brings the last.
@@ -236,12 +301,6 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         return connection;
     }
 
-    private async Task RestartAsync(bool writesValueFiles)
-    {
-        await _folder.DisposeAsync();
-        _folder = new ScriptedFolder(path, isMember, writesValueFiles);
-    }
-
     private static CheckpointState StateAt(LogTail tail) =>
         Genesis.State with { Position = tail.Position, Zxid = tail.LastZxid, Checksum = tail.Checksum };
 
@@ -257,7 +316,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
 
     private void Begin(StepKind kind, FolderState after)
     {
-        trace.Note(JsonSerializer.Serialize(new ScriptStep(kind, _state, after) { IsPlain = _isPlain, Repairs = _repairs }));
+        trace.Note(JsonSerializer.Serialize(new ScriptStep(kind, _state, after) { Repairs = _repairs }));
         _state = after;
     }
 }

@@ -1,4 +1,6 @@
-using Coordination.Storage.Values;
+using System.Text.Json;
+using Coordination.Storage;
+using Coordination.Storage.Tests.OldFolders;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 
@@ -6,107 +8,151 @@ namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 [Trait("Length", "long")]
 public sealed class PowerCutTests(ITestOutputHelper output)
 {
-    private static readonly Lazy<Task<List<DiskCall>>> s_member =
-        new(static () => RecordAsync(isMember: true, hasValueFiles: true, ClusterSettings.Seed));
+    private const int CutRecoveries = 30;
+
+    private static readonly Lazy<Task<Recording>> s_member = new(static () => RecordAsync(isMember: true, ClusterSettings.Seed));
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public async Task Acknowledged_writes_and_votes_survive_each_cut(bool isMember, bool hasValueFiles)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Acknowledged_writes_and_votes_survive_each_cut(bool isMember)
     {
         foreach (int seed in Enumerable.Range(ClusterSettings.Seed, ClusterSettings.PowerCutSeeds))
+            await ExpectNoLossAsync(await RecordAsync(isMember, seed), isMember, seed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Old_folder_survives_each_cut_of_its_conversion(bool isMember)
+    {
+        foreach (int seed in Enumerable.Range(ClusterSettings.Seed, ClusterSettings.PowerCutSeeds))
+            await ExpectNoLossAsync(await RecordConversionAsync(isMember, seed), isMember, seed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Second_cut_during_the_recovery_loses_nothing(bool isConversion)
+    {
+        int seed = ClusterSettings.Seed;
+        var first = isConversion ? await RecordConversionAsync(isMember: true, seed) : await s_member.Value;
+        using var remains = new TemporaryDirectory();
+        WriteRemains(first, remains.Path, isConversion ? CutRecoveries / 3 : CutRecoveries, new Random(seed));
+
+        foreach (var recovery in await FolderScript.RecordStartsAsync(remains.Path, isMember: true, seed))
+            await ExpectNoLossAsync(recovery, isMember: true, seed);
+    }
+
+    [Theory]
+    [InlineData(StepKind.Append)]
+    [InlineData(StepKind.Vote)]
+    [InlineData(StepKind.Truncation)]
+    [InlineData(StepKind.Kill)]
+    public async Task Missing_flush_of_a_frame_is_detected(StepKind kind)
+    {
+        var member = await s_member.Value;
+        await ExpectLossWithoutEachAsync(
+            member, index => member.StepAt(index).Kind == kind && member.FlushesFrame(index),
+            "the folder has", "are lost", "no valid frame", "is corrupt");
+    }
+
+    [Fact]
+    public async Task Missing_flush_of_the_name_of_a_segment_is_detected()
+    {
+        var member = await s_member.Value;
+        await ExpectLossWithoutEachAsync(member, member.FlushesNameOfUsedSegment, "is missing");
+    }
+
+    [Fact]
+    public async Task Recycling_before_the_trim_is_durable_is_detected()
+    {
+        var member = await s_member.Value;
+        var calls = member.Calls;
+        int recycling = calls.FindIndex(static call =>
+            call.Kind is CallKind.Rename or CallKind.Delete && call.Path.EndsWith("1.segment", StringComparison.Ordinal));
+        int trim = calls.FindIndex(static call => call.Kind == CallKind.Note && ScriptStep.Of(call).Kind == StepKind.Trim);
+        Assert.InRange(trim, 0, recycling);
+
+        DiskCall[] early = [calls[recycling], new(CallKind.Flush, Path.GetDirectoryName(calls[recycling].Path)!)];
+
+        await ExpectLossAsync(member with { Calls = [.. calls[..(trim + 1)], .. early] }, trim + 1, "is missing");
+    }
+
+    [Fact]
+    public async Task Accepting_a_log_before_its_segments_are_in_place_is_detected()
+    {
+        var conversion = await RecordConversionAsync(isMember: true, ClusterSettings.Seed);
+        var calls = conversion.Calls;
+        int move = calls.FindIndex(static call =>
+            call.Kind == CallKind.Rename && call.Text.StartsWith("segments-", StringComparison.Ordinal));
+        int accept = calls.FindIndex(static call => call.Kind == CallKind.Rename && call.Text == "accepted");
+
+        await ExpectLossAsync(conversion with { Calls = [.. calls[..move], .. calls[accept..(accept + 2)]] }, move, "is missing");
+    }
+
+    private static async Task<Recording> RecordAsync(bool isMember, int seed)
+    {
+        using var folder = new TemporaryDirectory();
+        return await FolderScript.RecordAsync(folder.Path, isMember, seed);
+    }
+
+    private static async Task<Recording> RecordConversionAsync(bool isMember, int seed)
+    {
+        var random = new Random(seed);
+        List<LogRow> rows = [];
+        while (rows.Count < 12)
+            rows.Add(ScriptedFolder.RowAfter(rows.LastOrDefault().AsTail(), random.Next(16, 4097), random));
+        var state = new FolderState { Tail = rows[^1].AsTail() };
+        if (isMember)
+            state = state with { Term = 2, Vote = 3, Commit = 10 };
+        using var parent = new TemporaryDirectory();
+        string folder = Directory.CreateDirectory(parent.Combine("old")).FullName;
+        var raft = isMember ? new RaftRow(1, 11) { Term = state.Term, Vote = (state.Vote, 1), Commit = state.Commit } : null;
+        OldFolder.Create(folder, rows, checkpoint: 8, raft);
+        File.WriteAllText($"{folder}.step", JsonSerializer.Serialize(new ScriptStep(StepKind.Start, state, state)));
+        return Assert.Single(await FolderScript.RecordStartsAsync(parent.Path, isMember, seed));
+    }
+
+    // Cuts before flushes, where most is undecided. Each folder gets a file with the promises of its step.
+    private static void WriteRemains(Recording recording, string parent, int count, Random random)
+    {
+        int[] flushes = [.. Enumerable.Range(0, recording.Calls.Count).Where(i => recording.Calls[i].Kind == CallKind.Flush)];
+        random.Shuffle(flushes);
+        var disk = recording.CreateDisk();
+        foreach (var (index, call) in recording.Calls.Index())
         {
-            var calls = await RecordAsync(isMember, hasValueFiles, seed);
-            Assert.Equal(hasValueFiles, calls.Exists(IsOfValueFile));
-            using var cutter = new PowerCutter(isMember, hasValueFiles, seed);
-            if (await cutter.FindLossAsync(calls) is { } loss)
-                Assert.Fail(loss);
-            output.WriteLine($"COORDINATION_CLUSTER_SEED={seed}: {cutter.Cuts} cuts at {calls.Count} calls");
+            if (flushes.AsSpan(0, count).Contains(index))
+            {
+                disk.WriteRemains(Path.Combine(parent, $"{index}"), random);
+                File.WriteAllText(Path.Combine(parent, $"{index}.step"), JsonSerializer.Serialize(recording.StepAt(index)));
+            }
+            disk.Apply(call);
         }
     }
 
-    [Fact]
-    public async Task Each_missing_flush_of_a_value_file_is_detected()
+    private static async Task ExpectLossWithoutEachAsync(Recording recording, Func<int, bool> isChosen, params string[] causes)
     {
-        var calls = await s_member.Value;
-        await ExpectLossWithoutEachAsync(calls, index => IsOfValueFile(calls[index]), "its value file");
-    }
-
-    [Fact]
-    public async Task Each_missing_flush_of_a_new_name_is_detected()
-    {
-        var calls = await s_member.Value;
-        await ExpectLossWithoutEachAsync(
-            calls, index => calls[index - 1].Kind == CallKind.CreateFile && IsOfValueFile(calls[index - 1]), "is missing");
-    }
-
-    [Fact]
-    public async Task Each_missing_flush_of_a_row_or_a_vote_is_detected()
-    {
-        var calls = await s_member.Value;
-        await ExpectLossWithoutEachAsync(
-            calls, index => IsCommitOf(calls, index, StepKind.Append, StepKind.Vote), "the folder has");
-        // A truncation shortens the value file after its commit. A cut that keeps only that leaves a row without its value.
-        await ExpectLossWithoutEachAsync(
-            calls, index => IsCommitOf(calls, index, StepKind.Truncation), "the folder has", "is truncated to");
-    }
-
-    [Fact]
-    public async Task Early_recycling_is_detected()
-    {
-        List<DiskCall> calls = [.. await s_member.Value];
-        int trim = Enumerable.Range(0, calls.Count).First(index => IsCommitOf(calls, index, StepKind.Trim));
-        int write = calls.FindIndex(trim, static call => call.Kind == CallKind.Write && IsOfValueFile(call));
-        Assert.Contains(calls[..trim], call => call.Path == calls[write].Path);
-
-        // No flush is missing, but the first bytes of the next append reach their file before the trim is durable.
-        calls.InsertRange(trim, [calls[write], new DiskCall(CallKind.Flush, calls[write].Path)]);
-
-        await ExpectLossAsync(calls, trim + 1, "does not match the checksum");
-    }
-
-    private static bool IsOfValueFile(DiskCall call) => ValueFileNames.IsValid(call.Path);
-
-    // Whether a call is the last flush of the log's WAL in a step of these kinds.
-    private static bool IsCommitOf(List<DiskCall> calls, int index, params StepKind[] kinds)
-    {
-        var step = ScriptStep.Of(calls[calls.FindLastIndex(index, static call => call.Kind == CallKind.Note)]);
-        var later = calls.Skip(index + 1).TakeWhile(static call => call.Kind != CallKind.Note);
-        return kinds.Contains(step.Kind) && FlushesWal(calls[index]) && !later.Any(FlushesWal);
-
-        static bool FlushesWal(DiskCall call) => call is { Kind: CallKind.Flush, Path: "log.db-wal" };
-    }
-
-    private static async Task ExpectLossWithoutEachAsync(List<DiskCall> calls, Func<int, bool> isChosen, params string[] causes)
-    {
+        var calls = recording.Calls;
         int[] flushes = [.. Enumerable.Range(0, calls.Count).Where(i => calls[i].Kind == CallKind.Flush).Where(isChosen)];
         Assert.NotEmpty(flushes);
         foreach (int flush in flushes)
-            await ExpectLossAsync([.. calls[..flush], .. calls[(flush + 1)..]], flush, causes);
+            await ExpectLossAsync(recording with { Calls = [.. calls[..flush], .. calls[(flush + 1)..]] }, flush, causes);
     }
 
-    private static async Task ExpectLossAsync(List<DiskCall> calls, int changed, params string[] causes)
+    private static async Task ExpectLossAsync(Recording recording, int changed, params string[] causes)
     {
-        using var cutter = new PowerCutter(isMember: true, hasValueFiles: true, ClusterSettings.Seed);
-        string loss = await cutter.FindLossAsync(calls, changed)
+        using var cutter = new PowerCutter(isMember: true, ClusterSettings.Seed);
+        string loss = await cutter.FindLossAsync(recording, changed)
             ?? $"no loss with COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}";
         Assert.True(causes.Any(loss.Contains), $"expected '{string.Join("' or '", causes)}' after changing call {changed}: {loss}");
     }
 
-    // A write with a function that flushes.c does not replace would never be cut, so the trace must explain the whole folder.
-    private static async Task<List<DiskCall>> RecordAsync(bool isMember, bool hasValueFiles, int seed)
+    private async Task ExpectNoLossAsync(Recording recording, bool isMember, int seed)
     {
-        using TemporaryDirectory real = new(), replayed = new();
-        var calls = await FolderScript.RecordAsync(real.Path, isMember, hasValueFiles, seed);
-        var disk = new TearingDisk();
-        calls.ForEach(disk.Apply);
-        disk.WriteRemains(replayed.Path, new Random(seed), chance: 1);
-        Assert.Equal(ContentOf(real.Path), ContentOf(replayed.Path));
-        return calls;
-
-        static IEnumerable<string> ContentOf(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order()
-            .Select(file => $"{Path.GetRelativePath(folder, file)} {Convert.ToHexString(File.ReadAllBytes(file))}");
+        using var cutter = new PowerCutter(isMember, seed);
+        if (await cutter.FindLossAsync(recording) is { } loss)
+            Assert.Fail(loss);
+        output.WriteLine($"COORDINATION_CLUSTER_SEED={seed}: {cutter.Cuts} cuts at {recording.Calls.Count} calls");
     }
 }

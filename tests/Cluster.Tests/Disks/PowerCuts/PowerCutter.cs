@@ -1,16 +1,13 @@
-using System.Buffers.Binary;
 using Coordination.Ensemble.Messages;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
-using Coordination.Storage.Values;
+using Coordination.Storage.Reading;
+using Coordination.Storage.Segments;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 
 /// <summary>Cuts the power after each call of a <see cref="FolderScript"/>, and starts from what is left.</summary>
-internal sealed class PowerCutter(bool isMember, bool hasValueFiles, int seed) : IDisposable
+internal sealed class PowerCutter(bool isMember, int seed) : IDisposable
 {
-    private const int UserVersionOffset = 60;
-
     // In memory, because thousands of starts would wait for a disk.
     private readonly string _path = Directory.CreateDirectory($"/dev/shm/coordination-{Guid.NewGuid():N}").FullName;
     private readonly Random _random = new(seed);
@@ -18,9 +15,9 @@ internal sealed class PowerCutter(bool isMember, bool hasValueFiles, int seed) :
     public int Cuts { get; private set; }
 
     /// <summary>Describes the first cut from a call on that breaks a promise; null if none does.</summary>
-    public async Task<string?> FindLossAsync(IReadOnlyList<DiskCall> calls, int first = 0)
+    public async Task<string?> FindLossAsync(Recording recording, int first = 0)
     {
-        var disk = new TearingDisk();
+        var (disk, calls) = (recording.CreateDisk(), recording.Calls);
         var step = ScriptStep.Of(calls[0]);
         foreach (var (index, call) in calls.Index())
         {
@@ -42,6 +39,9 @@ internal sealed class PowerCutter(bool isMember, bool hasValueFiles, int seed) :
     // The loss of all unflushed changes has a new result only after a flush, or a new promise. Most is at stake before a flush.
     private static IEnumerable<double?> ChancesBetween(DiskCall call, DiskCall? next)
     {
+        // A later cut tears these pages of zeros as well.
+        if (Recording.WritesZeros(call) && Recording.WritesZeros(next))
+            yield break;
         if (call.Kind is CallKind.Flush or CallKind.Note)
             yield return 0;
         yield return null;
@@ -54,43 +54,33 @@ internal sealed class PowerCutter(bool isMember, bool hasValueFiles, int seed) :
 
     private async Task CheckAsync(ScriptStep step)
     {
-        if (step.IsPlain)
-            CheckPlain();
-        bool goesBack = step.Kind == StepKind.WayBack;
-        await using (var folder = new ScriptedFolder(_path, isMember, hasValueFiles && !goesBack))
+        FolderState written;
+        await using (var folder = new ScriptedFolder(_path, isMember))
         {
             var state = folder.Read();
-            Assert.True(
-                state.Keeps(step.Before) || state.Keeps(step.After), $"the folder has {state} in {step}. {folder.Health.Cause}");
+            Assert.True(step.IsKeptBy(state), $"the folder has {state} in {step}. {folder.Health.Cause}");
             Assert.Equal(Damage.None, folder.Health.Damage);
             if (step.Kind is StepKind.GiveUp or StepKind.LogRepair)
                 CheckSetAside(step, isLastCopy: state == default);
 
-            // The next writes must not touch what has survived.
-            if (goesBack)
-                folder.MoveValuesBack();
-            var row = ScriptedFolder.RowAfter(state.Tail, ScriptedFolder.ValueFileLength, _random);
+            // The next write must not touch what has survived, and must not revive what was torn.
+            var row = ScriptedFolder.RowAfter(state.Tail, _random.Next(2) == 0 ? 16 : ScriptedFolder.SegmentLength, _random);
             await folder.WriteAsync(state.Tail, [row]);
-            Assert.Equal(state with { Tail = row.AsTail() }, folder.Read());
+            written = state with { Tail = row.AsTail() };
+            Assert.Equal(written, folder.Read());
         }
-        if (goesBack)
-            CheckPlain();
-    }
-
-    // Earlier versions read the header without the WAL.
-    private void CheckPlain()
-    {
-        byte[] log = File.ReadAllBytes(Path.Combine(_path, LogFile.Name));
-        Assert.InRange(BinaryPrimitives.ReadInt32BigEndian(log.AsSpan(UserVersionOffset)), 1, LogFile.DigestVersion);
-        Assert.Empty(ValueFileNames.List(_path));
+        using var stored = IStoredLog.Open(_path, isInUse: false);
+        stored.CheckAsStart();
+        Assert.Equal(written.Tail, stored.ReadTail());
+        Assert.Single(SegmentFolder.List(_path));
     }
 
     private void CheckSetAside(ScriptStep step, bool isLastCopy)
     {
-        string path = Path.Combine(_path, DamagedFiles.Name, $"{step.Repairs}", LogFile.Name);
-        if (!isLastCopy && !File.Exists(path))
+        string aside = Path.Combine(_path, DamagedFiles.Name, $"{step.Repairs}");
+        if (!isLastCopy && !File.Exists(Path.Combine(aside, LogFile.Name)))
             return;
-        using var log = new LogReader(LogFile.Format.OpenUnchanged(path));
-        Assert.Equal(step.Before.Tail, log.Read(log.ReadState().Trimmed, long.MaxValue, default).Last().AsTail());
+        using var log = IStoredLog.Open(aside, isInUse: false);
+        Assert.Equal(step.Before.Tail, log.Read(log.ReadLastTrimmed(), long.MaxValue, default).Last().AsTail());
     }
 }

@@ -3,7 +3,7 @@ using Coordination.Storage;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 
-internal enum StepKind
+public enum StepKind
 {
     Start,
     Append,
@@ -17,7 +17,6 @@ internal enum StepKind
     GiveUp,
     LogRepair,
     CheckpointRepair,
-    WayBack,
     Stop,
 }
 
@@ -32,11 +31,10 @@ internal readonly record struct FolderState(LogTail Tail, long Trimmed, long Ter
 /// leave one of the two states.</summary>
 internal sealed record ScriptStep(StepKind Kind, FolderState Before, FolderState After)
 {
-    /// <summary>Whether the way back has reported that earlier versions can open the folder.</summary>
-    public bool IsPlain { get; init; }
-
     /// <summary>The number of repairs, including this step.</summary>
     public int Repairs { get; init; }
+
+    public bool IsKeptBy(FolderState state) => state.Keeps(Before) || state.Keeps(After);
 
     public static ScriptStep Of(DiskCall note) => JsonSerializer.Deserialize<ScriptStep>(note.Text)!;
 }

@@ -6,7 +6,7 @@ using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
-using Coordination.Storage.Values;
+using Coordination.Storage.Segments;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;
@@ -14,22 +14,20 @@ namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 /// <summary>A data folder that is opened and written as a standalone silo or a member does it.</summary>
 internal sealed class ScriptedFolder : IAsyncDisposable
 {
-    public const int ValueFileLength = 12 << 10;
+    public const int SegmentLength = 16 << 10;
 
     private readonly DataFolder? _standalone;
 
-    public ScriptedFolder(string path, bool isMember, bool hasValueFiles)
+    public ScriptedFolder(string path, bool isMember)
     {
-        var values = hasValueFiles
-            ? ValueFileOptions.ForAllRows(ValueFileLength) with { MaxSpareFiles = 2 }
-            : ValueFileOptions.Off with { FileLength = ValueFileLength };
+        var options = new LogOptions { MinSegmentLength = SegmentLength, MaxSegmentLength = SegmentLength };
         var logger = new MemberLogger(NullLogger<EnsembleNode>.Instance);
         if (isMember)
-            Member = new FolderOpener(path, server: 1, Open, Health, logger, values).Open().Folder;
+            Member = new FolderOpener(path, server: 1, Open, Health, logger).Open().Folder;
         else
             _standalone = Open();
 
-        DataFolder Open() => DataFolder.Open(path, Genesis.State, Genesis.Znodes(), values);
+        DataFolder Open() => DataFolder.Open(path, Genesis.State, Genesis.Znodes(), options);
     }
 
     /// <summary>It has another voter, so that the folder can be repaired.</summary>
@@ -48,7 +46,7 @@ internal sealed class ScriptedFolder : IAsyncDisposable
     {
         byte[] body = new byte[length];
         random.NextBytes(body);
-        // The format level. The first row with a digest changes the version of log.db.
+        // The format level. Rows with a digest have another kind of checksum.
         body[0] = (byte)(random.Next(4) == 0 ? Engine.Log.LogFormat.DigestLevel : 1);
         return tail.Next(tail.LastZxid + 1, tail.LastZxid + 1, body);
     }
@@ -61,16 +59,10 @@ internal sealed class ScriptedFolder : IAsyncDisposable
             Member.Write(new FolderWrite(null, previous, rows, state is null ? null : StoredOf(state.Value)));
     }
 
-    public void MoveValuesBack()
-    {
-        for (int steps = 0; !Files.MoveValuesBack(); steps++)
-            Assert.True(steps < 100, "the way back does not end");
-    }
-
     /// <summary>Reads the state, and computes its tail from the bodies of all rows.</summary>
     public FolderState Read()
     {
-        var log = Files.SqliteLog;
+        var log = Files.SegmentLog;
         var trimmed = log.ReadLastTrimmed();
         var tail = log.Read(trimmed, long.MaxValue, default)
             .Aggregate(trimmed, static (last, row) => last.Next(row.FirstZxid, row.LastZxid, row.Body).AsTail());

@@ -47,8 +47,7 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
         var silo = await PrepareAsync(victim);
         string copy = Directory.CreateDirectory(ensemble.PathOf("copy")).FullName;
         await silo.KillAsync();
-        foreach (string file in Directory.GetFiles(silo.DataDirectory))
-            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        DataFiles.Copy(silo.DataDirectory, copy);
         await silo.StartAgainAsync();
         await ensemble.HealthyRolesAsync(0);
         await silo.KillAsync();
@@ -74,9 +73,10 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
         while (true)
         {
             string[] files = [.. Directory.GetFiles(folder).Where(file => !spared.Contains(Path.GetFileName(file))).Order()];
-            // Most of a WAL and of its index is never read again, so the databases are chosen more often.
+            files = [.. files, DataFiles.Bounds(folder), .. DataFiles.Segments(folder)];
+            // Most of a WAL and of its index is never read again, so the other files are chosen more often.
             if (random.Next(2) == 0)
-                files = Array.FindAll(files, static file => Path.GetExtension(file) == ".db");
+                files = Array.FindAll(files, static file => Path.GetExtension(file) is ".db" or ".segment");
             string path = files[random.Next(files.Length)];
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
             long length = RandomAccess.GetLength(file);

@@ -91,21 +91,6 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
     public Task Load_is_served_by_an_ensemble_during_an_event(string load, OrdinaryEvent happening) =>
         RunAsync(load, ClusterMode.Ensemble, happening);
 
-    [SiloFact]
-    [Trait("Length", "long")]
-    public Task Large_values_are_served_with_value_files() =>
-        RunAsync(s_loads[nameof(HelixViews)], ClusterMode.Standalone, OrdinaryEvent.None, version: References.Silo);
-
-    [SiloTheory]
-    [MemberData(nameof(Loads))]
-    [Trait("Length", "release")]
-    [Trait("Part", "loads")]
-    public async Task Load_is_served_with_value_files(string load)
-    {
-        await RunAsync(s_loads[load], ClusterMode.Standalone, OrdinaryEvent.None, version: References.Silo);
-        await RunAsync(s_loads[load], ClusterMode.Ensemble, OrdinaryEvent.NewLeader, version: References.Silo);
-    }
-
     [Theory]
     [InlineData(Transport.Tcp, OrdinaryEvent.LargeDeletion)]
     [InlineData(Transport.Tcp, OrdinaryEvent.LargestMulti)]
@@ -228,15 +213,13 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
 
     private Task RunAsync(string name, ClusterMode mode, OrdinaryEvent happening) => RunAsync(s_loads[name], mode, happening);
 
-    private async Task RunAsync(
-        Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening, bool narrowsAll = false, SiloVersion? version = null)
+    private async Task RunAsync(Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening, bool narrowsAll = false)
     {
         await using var networks = happening == OrdinaryEvent.SlowLink || narrowsAll ? await SiloNetworks.MakeAsync(3) : null;
         await using var cluster = await TestCluster.StartAsync(mode, s_options with
         {
             Networks = networks,
             Silos = mode == ClusterMode.LogGrain ? 2 : 3,
-            Version = version ?? SiloVersion.Current,
         });
         int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0;
         int watched = (leader + 1) % cluster.Silos.Count;
@@ -261,9 +244,6 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
         bool stopsServers = happening is OrdinaryEvent.RollingRestart or OrdinaryEvent.NewLeader;
         Assert.True(stopsServers || !load.Losses.Any(), $"{load.Losses.FirstOrDefault()}{cluster.Output}");
         Assert.All(cluster.Silos, static silo => Assert.DoesNotMatch(@"Closing connection .* kB|Memory use", silo.Output));
-        // Only its appends are large enough on any disk.
-        if (load is HelixViews)
-            await References.ExpectAsync(cluster.Silos[watched]);
         var (cpu, peak) = cluster.Silos[watched].Usage;
         output.WriteLine($"{load.GetType().Name}: {cpu.TotalSeconds:0.0} s of CPU time, at most {peak >> 20} MB");
     }

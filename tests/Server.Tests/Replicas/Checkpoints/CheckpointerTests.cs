@@ -185,11 +185,8 @@ public sealed class CheckpointerTests : CheckpointTest
         _log.Trim = trim =>
         {
             // The files that a process leaves if it is killed now.
-            foreach (string file in Directory.GetFiles(_folder.Path).Where(file => !file.EndsWith("-shm")))
-            {
-                if (Path.GetFileName(file) is var name and not "lock" && !copied.Task.IsCompleted)
-                    File.Copy(file, killed.Combine(name));
-            }
+            if (!copied.Task.IsCompleted)
+                DataFiles.Copy(_folder.Path, killed.Path);
             copied.TrySetResult();
             return trim();
         };

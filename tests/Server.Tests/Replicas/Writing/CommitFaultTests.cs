@@ -3,7 +3,8 @@ using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Segments;
+using Coordination.Storage.Tests;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
@@ -11,16 +12,14 @@ namespace Coordination.Server.Tests.Replicas.Writing;
 public sealed class CommitFaultTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private SqliteLog _sqlite = null!;
+    private SegmentLog _stored = null!;
     private FaultyLog _log = null!;
     private WriterInProcess _writer = null!;
 
     public async ValueTask InitializeAsync()
     {
-        string path = _folder.Combine("log.db");
-        SqliteLog.Create(path, Guid.NewGuid());
-        _sqlite = SqliteLog.Open(path);
-        _log = new FaultyLog(_sqlite);
+        _stored = TestLog.Create(_folder.Combine("log.db"));
+        _log = new FaultyLog(_stored);
         _writer = WriterInProcess.Start(_log);
         await _writer.WriteAsync(Writes.Create("/a"));
     }
@@ -29,7 +28,7 @@ public sealed class CommitFaultTests : IAsyncLifetime
     {
         _log.Default = AppendFault.None;
         await _writer.DisposeAsync();
-        await _sqlite.DisposeAsync();
+        await _stored.DisposeAsync();
         _folder.Dispose();
     }
 
@@ -134,7 +133,7 @@ public sealed class CommitFaultTests : IAsyncLifetime
     {
         var tail = await _log.ReadTailAsync(default);
         var row = tail.Next(tail.LastZxid + 1, tail.LastZxid + 1, Writes.Utf8("no batch"));
-        Assert.True(await _sqlite.AppendAsync(row, tail));
+        Assert.True(await _stored.AppendAsync(row, tail));
         var create = _writer.Submit(Writes.Create("/b"));
         var corrupt = await Assert.ThrowsAsync<LogCorruptException>(() => Wait.ForAsync(_writer.Loop.Completion));
         Assert.Contains($"row {row.Position} ", corrupt.Message);

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Writing;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Tests;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
@@ -13,17 +13,16 @@ public sealed class EqualWritesTests : IAsyncLifetime
     private static readonly Guid s_gateway = Guid.NewGuid();
 
     private readonly TempFolder _folder = new();
-    private readonly List<ILog> _logs = [];
     private readonly List<WriterInProcess> _silos = [];
+    private ILog _log = null!;
 
     public async ValueTask InitializeAsync()
     {
         var time = new ManualTimeProvider();
-        SqliteLog.Create(_folder.Combine("log.db"), Guid.NewGuid());
+        _log = TestLog.Create(_folder.Combine("log.db"));
         for (int i = 0; i < 2; i++)
         {
-            _logs.Add(SqliteLog.Open(_folder.Combine("log.db")));
-            _silos.Add(new WriterInProcess(_logs[i], time: time));
+            _silos.Add(new WriterInProcess(_log, time: time));
             _silos[i].Loop.Start();
             // The first row of a silo begins an epoch, which names the silo.
             await _silos[i].WriteAsync(Writes.Create($"/first{i}"));
@@ -34,8 +33,7 @@ public sealed class EqualWritesTests : IAsyncLifetime
     {
         foreach (var silo in _silos)
             await silo.DisposeAsync();
-        foreach (var log in _logs)
-            await log.DisposeAsync();
+        await _log.DisposeAsync();
         _folder.Dispose();
     }
 

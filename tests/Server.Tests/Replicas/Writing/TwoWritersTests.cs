@@ -4,7 +4,7 @@ using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Tests;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
@@ -21,19 +21,15 @@ public sealed class TwoWritersTests
     public async Task Two_writers_share_one_consistent_log()
     {
         using var folder = new TempFolder();
-        string path = folder.Combine("log.db");
-        SqliteLog.Create(path, Guid.NewGuid());
-        await using var firstLog = SqliteLog.Open(path);
-        await using var secondLog = SqliteLog.Open(path);
-        await using var first = WriterInProcess.Start(firstLog);
-        await using var second = WriterInProcess.Start(secondLog, SecondFirstCxid);
+        await using var log = TestLog.Create(folder.Combine("log.db"));
+        await using var first = WriterInProcess.Start(log);
+        await using var second = WriterInProcess.Start(log, SecondFirstCxid);
         Assert.Equal(ErrorCode.Ok, (await first.WriteAsync(Writes.Create("/counter"))).Error);
         Assert.Equal(ErrorCode.NodeExists, (await second.WriteAsync(Writes.Create("/counter"))).Error);
 
         WriterInProcess[] writers = [first, second];
-        await using var reader = SqliteLog.Open(path);
         // Both must write; otherwise the test proves nothing.
-        for (int round = 0; CountTurns(await reader.ReadEntriesAsync()) <= 4; round++)
+        for (int round = 0; CountTurns(await log.ReadEntriesAsync()) <= 4; round++)
         {
             Assert.True(round < 10, "they do not take turns");
             using var time = new CancellationTokenSource(_duration);
@@ -43,12 +39,12 @@ public sealed class TwoWritersTests
         foreach (var writer in writers)
             await Wait.ForAsync(writer.Loop.StopAsync(default));
 
-        var entries = await reader.ReadEntriesAsync();
+        var entries = await log.ReadEntriesAsync();
         AssertOneOrder(entries);
         AssertNothingIsLostOrDoubled(entries, writers);
         AssertNumbersAreGivenOutOnce(writers);
         AssertRejectionsAreCorrect(entries, writers);
-        string truth = (await reader.FoldAsync()).Describe("numbers");
+        string truth = (await log.FoldAsync()).Describe("numbers");
         foreach (var writer in writers)
         {
             await writer.CatchUpAsync();

@@ -1,0 +1,247 @@
+using Coordination.Storage.Segments;
+using Coordination.Storage.Sqlite;
+
+namespace Coordination.Storage.OldFolders;
+
+/// <summary>Copies the log of an old folder into segments, and installs the copy like a received log.</summary>
+/// <remarks>The old log stays unchanged until one rename accepts the copy. So after a crash at any step, the folder has one
+/// complete log, and an earlier version either opens the old log or rejects the new one.</remarks>
+internal sealed class LogConversion
+{
+    private const int MaxFrameRows = 4096;
+    private const int MaxFrameBytes = 1 << 20;
+
+    private readonly string _folder;
+    private readonly string _copy;
+    private readonly OldLog _log;
+    private readonly LogOptions _options;
+    private readonly LogFile _file;
+    private readonly LogTail _tail;
+    // The last row that the checkpoint contains; 0 if the checkpoint is unknown, so that all rows are needed.
+    private readonly long _checkpoint;
+    // The last row that the current attempt has read, and the bytes that it has copied.
+    private long _lastRead;
+    private long _copiedBytes;
+
+    private LogConversion(string folder, OldLog log, long checkpoint, LogOptions options)
+    {
+        (_folder, _log, _checkpoint, _options) = (folder, log, checkpoint, options);
+        _copy = Path.Combine(folder, $"{IncomingFiles.TemporaryPrefix}conversion");
+        _file = LogFile.New(log.Incarnation, log.ReadTicketKey());
+        _tail = log.ReadTail();
+    }
+
+    /// <summary>Converts the log of a locked folder, if it has an old format.</summary>
+    /// <param name="folder">The data folder.</param>
+    /// <param name="usesCheckpoint">Whether the checkpoint can replace rows that are damaged or do not fit.</param>
+    /// <param name="options">The options of the new log.</param>
+    /// <exception cref="LogUnavailableException">The disk lacks room for the needed rows. Nothing was changed.</exception>
+    /// <exception cref="LogCorruptException">Needed rows are damaged. Nothing was changed.</exception>
+    public static void RunIfNeeded(string folder, bool usesCheckpoint, LogOptions options)
+    {
+        string path = Path.Combine(folder, LogFile.Name);
+        if (LogFile.Read(path) is not null)
+            return;
+        LogConversion conversion;
+        using (var log = new OldLog(path))
+        {
+            log.CheckAsStart();
+            conversion = new LogConversion(folder, log, usesCheckpoint ? CheckCheckpoint(folder, log) : 0, options);
+            conversion.Copy();
+        }
+        IncomingFiles.Accept(folder, conversion._copy);
+        IncomingFiles.Complete(folder);
+    }
+
+    private static long CheckCheckpoint(string folder, OldLog log)
+    {
+        string path = Path.Combine(folder, CheckpointFile.Name);
+        var (state, incarnation, _) = CheckpointFile.ReadState(path);
+        FolderChecks.CheckMatch(log, path, incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
+        return state.Position;
+    }
+
+    // Each frame and each segment leaves a little unused.
+    private static long MeasureRow(long length) => length + (length / 16) + Frame.EntryLength;
+
+    private void Copy()
+    {
+        long oldest = _log.ReadLastTrimmed().Position + 1;
+        // The old log names none, so these are left from an interrupted attempt.
+        SegmentFolder.DeleteAll(_folder);
+        DeleteCopy();
+        _options.Report($"converting the log in {_folder} to segment files");
+
+        var space = DiskSpace.Measure(_folder);
+        long room = space.IsKnown ? space.Available - space.Margin : long.MaxValue;
+        long intact = oldest;
+        long first;
+        do
+            first = Math.Max(intact, FindFirstThatFits(room, oldest));
+        while (!TryCopy(first, ref room, ref intact));
+
+        if (first > oldest)
+            FlushCheckpoint();
+        if (first > intact)
+        {
+            _options.Report(
+                $"warning: the disk has no room for a copy of the whole log, so its history now begins with row {first} instead of "
+                + $"{intact}. History and undo reach no further back, and restore --log needs a later backup");
+        }
+    }
+
+    // Each failure lowers the room or raises the first intact row, so the attempts end.
+    private bool TryCopy(long first, ref long room, ref long intact)
+    {
+        (_lastRead, _copiedBytes) = (first - 1, 0);
+        try
+        {
+            CopyFrom(first);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            DeleteCopy();
+            if (FullVolume.IsCauseOf(failure) && first >= FindFirstNeeded())
+                throw NoRoom(first, failure);
+            if (FullVolume.IsCauseOf(failure))
+            {
+                // The figures of the file system were wrong, as with a quota.
+                room = _copiedBytes / 2;
+                return false;
+            }
+            if (!DiskDamage.IsCauseOf(failure) || !CanSkip(_lastRead + 1))
+                throw;
+            intact = FindIntactHistory(_lastRead + 1);
+            _options.Report($"warning: skipping the history before row {intact}, which the checkpoint contains: {failure.Message}");
+            return false;
+        }
+    }
+
+    private void CopyFrom(long first)
+    {
+        var previous = _log.ReadTailAt(first - 1) ?? throw LogErrors.Missing(_log.Path, first - 1);
+        using var rows = _log.Read(previous, long.MaxValue, CancellationToken.None).GetEnumerator();
+        var start = ReadRows(rows, maxRows: 1) is [var firstRow] ? new LogStart(previous, firstRow) : (LogStart?)null;
+        string path = Path.Combine(PrivateFiles.CreateFolder(_copy).FullName, LogFile.Name);
+        var raft = _log.ReadRaft();
+        // The first versions kept the permit when they bootstrapped an ensemble.
+        var state = new LogState(raft, _log.AllowsFounding && raft is not { HasJoined: true });
+        SegmentLog.Create(path, _file, start, state, _options);
+
+        var copy = SegmentLog.Open(path, _options);
+        try
+        {
+            copy.TakeOver();
+            while (ReadRows(rows, MaxFrameRows) is { Count: > 0 } frame)
+            {
+                copy.Replace(frame, copy.ReadTail(), raft: null);
+                _copiedBytes += frame.Sum(static row => MeasureRow(row.Body.Length));
+            }
+            Engine.Invariant.Check(copy.ReadTail() == _tail, "the copy of a log has another tail");
+        }
+        finally
+        {
+            copy.Close();
+        }
+    }
+
+    private List<LogRow> ReadRows(IEnumerator<LogRow> rows, int maxRows)
+    {
+        var frame = new List<LogRow>();
+        for (long bytes = 0; frame.Count < maxRows && bytes < MaxFrameBytes && rows.MoveNext(); bytes += rows.Current.Body.Length)
+        {
+            frame.Add(rows.Current);
+            _lastRead = rows.Current.Position;
+        }
+        return frame;
+    }
+
+    private bool CanSkip(long position) => position <= _checkpoint && position < _tail.Position;
+
+    // Returns the row after the last damaged one that can be skipped. It reads each row once, however many are damaged.
+    private long FindIntactHistory(long damaged)
+    {
+        while (true)
+        {
+            long next = damaged + 1;
+            try
+            {
+                if (_log.ReadTailAt(damaged) is { } previous)
+                {
+                    foreach (var row in _log.Read(previous, _checkpoint, CancellationToken.None))
+                        next = row.Position + 1;
+                    return damaged + 1;
+                }
+            }
+            catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+            {
+                // The search continues after this row.
+            }
+            if (!CanSkip(next))
+                return damaged + 1;
+            damaged = next;
+        }
+    }
+
+    private long FindFirstThatFits(long room, long oldest)
+    {
+        long first = _tail.Position + 1;
+        try
+        {
+            foreach (var (position, length) in _log.ReadLengths())
+            {
+                room -= MeasureRow(length);
+                if (room < 0)
+                    return Math.Min(first, FindFirstNeeded());
+                first = position;
+            }
+        }
+        catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+        {
+            // The copy meets the damage too, and decides about it.
+            return Math.Min(first, FindFirstNeeded());
+        }
+        return oldest;
+    }
+
+    private long FindFirstNeeded()
+    {
+        long oldest = _log.ReadLastTrimmed().Position + 1;
+        long unsaved = _options.FindFirstUnsaved(_file.TicketKey);
+        // A backup that lacks trimmed rows cannot be continued from this log in any case.
+        return Math.Max(oldest, unsaved >= oldest ? Math.Min(_checkpoint, unsaved) : _checkpoint);
+    }
+
+    private LogUnavailableException NoRoom(long first, Exception failure)
+    {
+        long needed = _log.ReadLengths().TakeWhile(row => row.Position >= first).Sum(static row => MeasureRow(row.Length));
+        long missing = Math.Max(0, needed - _copiedBytes) + (4L * _options.MinSegmentLength);
+        return new LogUnavailableException(
+            $"the log in {_folder} cannot be converted to segment files, and is unchanged: the disk lacks about {missing} bytes "
+            + $"for the rows that neither the checkpoint nor a backup can replace ({failure.Message})", failure)
+        {
+            IsDiskFull = true,
+        };
+    }
+
+    // A power failure could otherwise return the checkpoint to a state before the first row of the copy.
+    private void FlushCheckpoint()
+    {
+        try
+        {
+            SqliteCheckpoint.Flush(Path.Combine(_folder, CheckpointFile.Name));
+        }
+        catch
+        {
+            DeleteCopy();
+            throw;
+        }
+    }
+
+    private void DeleteCopy()
+    {
+        if (Directory.Exists(_copy))
+            Directory.Delete(_copy, recursive: true);
+    }
+}
