@@ -72,11 +72,13 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     /// <param name="committed">The last row that a cleanup can add to the checkpoint while this append waits.</param>
     /// <param name="timeout">After this time, the append may use the margin.</param>
     /// <param name="cancellationToken">Ends the wait like the timeout.</param>
-    public void Admit(long bytes, long committed, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <param name="whileWaiting">Called every few milliseconds of the wait, on this thread.</param>
+    public void Admit(
+        long bytes, long committed, TimeSpan timeout, CancellationToken cancellationToken, Action? whileWaiting = null)
     {
         _allowance = Math.Min(_allowance, MaxLag);
         if (_allowance < bytes)
-            _allowance = AwaitAllowance(bytes, committed, timeout, cancellationToken);
+            _allowance = AwaitAllowance(bytes, committed, timeout, whileWaiting, cancellationToken);
         _allowance -= bytes;
     }
 
@@ -147,7 +149,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
                 folder.ReturnUnused();
             hasAdvanced = await cleaner.TryAdvanceCheckpointAsync(cancellationToken);
             await FreeSpaceAsync(cleaner, cancellationToken);
-            if (BecomesFull() && !TryProveRoom() && !MarginRules.DeletionsMakeRoom(_state.Space, cleaner.MeasurePendingDeletions()))
+            if (BecomesFull() && !TryProveRoom())
                 Change(MarginRules.AfterFutileCleanup);
             return hasAdvanced;
         }
@@ -172,7 +174,8 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         }
     }
 
-    private long AwaitAllowance(long bytes, long committed, TimeSpan timeout, CancellationToken cancellationToken)
+    private long AwaitAllowance(
+        long bytes, long committed, TimeSpan timeout, Action? whileWaiting, CancellationToken cancellationToken)
     {
         long began = time.GetTimestamp();
         // A cleanup that is running may not include the last rows.
@@ -186,6 +189,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
             bool isCleaned = cleanup?.Number > earlier && (position >= committed || !cleanup.HasAdvanced);
             if (isCleaned || time.GetElapsedTime(began) >= timeout || cancellationToken.IsCancellationRequested)
                 return Math.Max(bytes, StepBytes);
+            whileWaiting?.Invoke();
             Change(state => MarginRules.AfterRequest(state, cleanup));
             cancellationToken.WaitHandle.WaitOne(_poll);
             var current = (folder.CheckpointPosition, _state.LastCleanup);

@@ -4,9 +4,6 @@ namespace Coordination.Storage;
 /// calls.</summary>
 internal interface ILogCleaner
 {
-    /// <summary>Estimates the bytes that clients have deleted, and that the checkpoint still stores.</summary>
-    long MeasurePendingDeletions();
-
     /// <summary>Advances the checkpoint without a pause, and without waiting for an append.</summary>
     /// <returns>False if it has failed.</returns>
     Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken);

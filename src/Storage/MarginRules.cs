@@ -64,10 +64,4 @@ internal static partial class MarginRules
         long needed = wasFull ? space.Margin + (space.Margin / 8) : space.Margin;
         return space.IsKnown && space.Available < Math.Max(needed - space.UnusedInCheckpoint, needed / 4);
     }
-
-    /// <summary>Whether a disk will not be full when the checkpoint has the deletions that it lacks now.</summary>
-    /// <remarks>A cleanup can miss deletions: it takes seconds, and in an ensemble it does not wait until the member has stored its
-    /// commit position. Without this rule, a client that has just made room could be rejected.</remarks>
-    public static bool DeletionsMakeRoom(in DiskSpace space, long pending) =>
-        !IsFull(space with { UnusedInCheckpoint = space.UnusedInCheckpoint + pending }, wasFull: false);
 }

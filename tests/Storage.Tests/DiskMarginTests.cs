@@ -12,7 +12,6 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     private (long Size, long Available)? _reported;
     private long _tree;
     private long _unusedInCheckpoint;
-    private long _pendingDeletions;
     private long _lag;
     private long _history;
     private long _trimmed;
@@ -131,20 +130,6 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
         (_tree, _unusedInCheckpoint) = (_tree - (50 * Megabyte), 50 * Megabyte);
 
         Assert.False(_margin.Measure().IsFull);
-    }
-
-    [Theory]
-    [InlineData(20, 50, false)]
-    [InlineData(20, 1, true)]
-    [InlineData(5, 50, true)]
-    public async Task Deletions_that_the_checkpoint_lacks_count_as_its_unused_pages(long free, long deleted, bool becomesFull)
-    {
-        (_tree, _pendingDeletions) = (Volume - (free * Megabyte), deleted * Megabyte);
-        _margin.Measure();
-
-        await CleanUpWhenDueAsync();
-
-        Assert.Equal(becomesFull, _margin.IsFull);
     }
 
     [Theory]
@@ -321,8 +306,6 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     }
 
     void IFolderSpace.ReturnUnused() => _trimmed = 0;
-
-    long ILogCleaner.MeasurePendingDeletions() => _pendingDeletions;
 
     Task<bool> ILogCleaner.TryAdvanceCheckpointAsync(CancellationToken cancellationToken)
     {

@@ -29,9 +29,6 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
         }
     }
 
-    // The tree is not in memory before the silo starts.
-    public long MeasurePendingDeletions() => 0;
-
     public async Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) =>
         folder.Damage == Messages.Damage.None && await TryAsync(files => advance(files.Folder, folder.Commit, cancellationToken));
 

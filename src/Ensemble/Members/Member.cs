@@ -148,7 +148,7 @@ internal sealed partial class Member
         ProcessPending();
     }
 
-    /// <inheritdoc cref="WriteQueue.StoreCommit"/>
+    /// <inheritdoc cref="RaftDriver.StoreCommit"/>
     public void StoreCommit() => _raft.StoreCommit();
 
     /// <summary>Prepares a shutdown: stores the commit position, and starts to transfer the leadership.</summary>

@@ -148,7 +148,7 @@ internal sealed class RaftDriver
         _preference.Tick();
         _fullLeader.Tick();
         if (Now % Options.LeaderTimeout == 0)
-            _writes.StoreCommit();
+            StoreCommit();
     }
 
     public void Receive(Message message)
@@ -191,8 +191,8 @@ internal sealed class RaftDriver
         Drain();
     }
 
-    /// <inheritdoc cref="WriteQueue.StoreCommit"/>
-    public void StoreCommit() => _writes.StoreCommit();
+    /// <inheritdoc cref="WriteQueue.StoreCommit" path="/summary"/>
+    public void StoreCommit() => _writes.StoreCommit(Node.DurableCommitIndex);
 
     /// <summary>Carries out what the core has decided. It must follow each call of the core, before the log is read.</summary>
     public void Drain()

@@ -1,6 +1,7 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Rows;
+using Coordination.Ensemble.Servers;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
@@ -15,6 +16,8 @@ internal sealed class WriteQueue(IMemberDisk disk, MemberLog log, StoredState st
     private List<DiskWrite> _waiting = [];
     private List<DiskWrite>? _writing;
     private ReceivedCheckpoint? _checkpoint;
+    // The servers on disk before the write in progress.
+    private EnsembleState? _flushedServers = stored.Ensemble;
     private long _unstoredBytes;
     private bool _isCommitDue;
 
@@ -54,8 +57,12 @@ internal sealed class WriteQueue(IMemberDisk disk, MemberLog log, StoredState st
     }
 
     /// <summary>Stores the commit position if it has advanced: now, or with the next transaction if the disk is busy.</summary>
-    public void StoreCommit()
+    /// <param name="durableCommit">The last row that is committed and on disk, and that no waiting write replaces.</param>
+    public void StoreCommit(long durableCommit)
     {
+        // The write in progress can be waiting for a checkpoint, which can contain only rows up to the stored position.
+        if (_writing is not null && ReferenceEquals(log.CommittedState, _flushedServers))
+            disk.OfferCommit(Math.Min(durableCommit, log.Committed.Position));
         if (log.Committed.Position == Stored.Commit)
             return;
         _isCommitDue = !IsIdle;
@@ -72,6 +79,7 @@ internal sealed class WriteQueue(IMemberDisk disk, MemberLog log, StoredState st
     {
         var completed = _writing ?? throw new InvariantViolationException("No write is in progress");
         _writing = null;
+        _flushedServers = Stored.Ensemble;
         flushes.End();
         return completed;
     }

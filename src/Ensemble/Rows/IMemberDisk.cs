@@ -13,6 +13,12 @@ internal interface IMemberDisk
     /// <summary>Starts a write, whose end is reported to the member. There is one at a time.</summary>
     void BeginWrite(FolderWrite write);
 
+    /// <summary>Names a commit position that the disk may store while the write in progress waits for room. Its row is on the disk,
+    /// no waiting write replaces it, and the stored servers are still those as of that row.</summary>
+    void OfferCommit(long position)
+    {
+    }
+
     /// <summary>Reads the tail of a committed prefix; null if rows after it were trimmed.</summary>
     LogTail? FindTail(long position);
 

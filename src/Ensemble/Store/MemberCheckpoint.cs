@@ -11,6 +11,8 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     private static readonly StoreRules _rules = new();
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
+    // A disk without a free byte may store nothing until the cleanup has freed some.
+    private static readonly TimeSpan _maxWaitOfCleanup = TimeSpan.FromSeconds(1);
 
     public int CreatesPerAdvance => files.Folder.Checkpoint.CreatesPerAdvance;
 
@@ -20,16 +22,15 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     public ValueTask<CheckpointState> LoadAsync(ICheckpointReceiver receiver, CancellationToken cancellationToken) =>
         UseAsync(checkpoint => checkpoint.LoadAsync(receiver, cancellationToken));
 
-    // The member stores its commit position with its next write, which can be waiting for this checkpoint.
     public async ValueTask<long> PrepareAsync(long position, CancellationToken cancellationToken)
     {
-        await AwaitCommitAsync(position, () => files.Folder.Margin.IsUrgent, cancellationToken);
+        await AwaitCommitAsync(position, waited => files.Folder.Margin.IsUrgent && !CanStoreMore(position, waited), cancellationToken);
         return _rules.CanCheckpoint(position, folder.Commit) ? position : folder.Commit;
     }
 
     public async ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
     {
-        await AwaitCommitAsync(delta.Target.Position, static () => false, cancellationToken);
+        await AwaitCommitAsync(delta.Target.Position, static _ => false, cancellationToken);
         return await UseAsync(checkpoint => checkpoint.AdvanceAsync(delta, cancellationToken));
     }
 
@@ -44,9 +45,13 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private async Task AwaitCommitAsync(long position, Func<bool> givesUp, CancellationToken cancellationToken)
+    // An append can be waiting for this checkpoint. Meanwhile, the member stores only the position of rows that are on its disk.
+    private bool CanStoreMore(long position, TimeSpan waited) =>
+        waited < _maxWaitOfCleanup && folder.Commit < Math.Min(position, gate.Read(static member => member.DurableCommitIndex));
+
+    private async Task AwaitCommitAsync(long position, Func<TimeSpan, bool> givesUp, CancellationToken cancellationToken)
     {
-        for (var waited = TimeSpan.Zero; !_rules.CanCheckpoint(position, folder.Commit) && !givesUp(); waited += _poll)
+        for (var waited = TimeSpan.Zero; !_rules.CanCheckpoint(position, folder.Commit) && !givesUp(waited); waited += _poll)
         {
             if (waited > _timeout)
                 throw new LogUnavailableException("the disk does not complete the writes of the log");

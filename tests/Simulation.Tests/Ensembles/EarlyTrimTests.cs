@@ -186,8 +186,6 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         {
         }
 
-        public long MeasurePendingDeletions() => 0;
-
         public Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
         public Task TrimAsync(long maxKept, CancellationToken cancellationToken)

@@ -55,6 +55,33 @@ public sealed class StoredCommitTests : IPeers, IAsyncLifetime
     }
 
     [Fact]
+    public void Write_that_has_waited_does_not_lower_the_stored_commit_position()
+    {
+        _folder.RaiseCommit(4);
+        _folder.RaiseCommit(3);
+        Store([], StoredCommit);
+        Assert.Equal(4, _folder.Load().State.Commit);
+    }
+
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 3)]
+    public void Waiting_rows_are_left_out_of_the_offered_commit_position(bool replacesRows, long offered)
+    {
+        var disk = new WaitingDisk();
+        var options = new MemberOptions { Servers = _state.Servers, ClientAddress = "", Seed = 1 };
+        var member = new Member(_folder.Load(), options, disk, this);
+        var previous = _rows[replacesRows ? 2 : 4].AsTail();
+        var entry = RowEntry.BeginEpoch(previous, epoch: 6, DateTimeOffset.UnixEpoch);
+
+        member.Receive(new AppendRequest(
+            new Header(_state.Servers[1].Member, member.Id, 6), RowEntry.IdOf(previous), [entry], entry.Id.Index));
+        member.StoreCommit();
+
+        Assert.Equal((entry.Id.Index, offered), (member.Log.Committed.Position, disk.Offered));
+    }
+
+    [Fact]
     public async Task Trimming_keeps_the_rows_from_the_stored_commit_position_on()
     {
         var log = new ReplicatedLog(_gate, _folder, _folder.Files, TimeSpan.FromSeconds(1));
@@ -97,4 +124,19 @@ public sealed class StoredCommitTests : IPeers, IAsyncLifetime
 
     private void Store(List<LogRow> rows, long commit) =>
         _folder.Write(new FolderWrite(null, default, rows, new StoredState(_rows.Count, MemberId.None, commit, _state)));
+
+    private sealed class WaitingDisk : IMemberDisk
+    {
+        public long Offered { get; private set; }
+
+        public void BeginWrite(FolderWrite write)
+        {
+        }
+
+        public void OfferCommit(long position) => Offered = position;
+
+        public LogTail? FindTail(long position) => null;
+
+        public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => [];
+    }
 }

@@ -92,20 +92,6 @@ public sealed class DiskSpaceTests : CheckpointTest
     }
 
     [Fact]
-    public async Task Deletions_are_pending_until_the_checkpoint_has_them()
-    {
-        ILogCleaner cleaner = Create(static () => 90 * Megabyte, NullLogger<Checkpointer>.Instance).Item1;
-        await WriteMegabytesAsync(1);
-        Assert.True(await cleaner.TryAdvanceCheckpointAsync(default));
-
-        await _silo.Znode("/").SetAsync(Array.Empty<byte>());
-        Assert.Equal(Megabyte / 4, cleaner.MeasurePendingDeletions());
-
-        Assert.True(await cleaner.TryAdvanceCheckpointAsync(default));
-        Assert.Equal(0, cleaner.MeasurePendingDeletions());
-    }
-
-    [Fact]
     public async Task Backup_is_complete_if_an_early_trim_overtakes_it()
     {
         var (checkpointer, _) = Create(static () => 40 * Megabyte, NullLogger<Checkpointer>.Instance);
