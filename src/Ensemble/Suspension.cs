@@ -9,6 +9,7 @@ using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Ensemble;

@@ -3,6 +3,7 @@ using Coordination.Hosting.Options;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Segments;
 
 namespace Coordination.Hosting;

@@ -10,6 +10,7 @@ using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting;
 

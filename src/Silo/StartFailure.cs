@@ -1,6 +1,7 @@
-using Coordination.Server.Cluster;
 using Coordination.Hosting.Options;
+using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 using Orleans.Runtime;
 
 namespace Coordination.Silo;

@@ -1,3 +1,6 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
+
 namespace Coordination.Storage;
 
 /// <summary>The durable state of a silo: its log and the checkpoint of the log. It is a <see cref="DataFolder"/>,

@@ -1,3 +1,5 @@
+using Coordination.Storage.Margins;
+
 namespace Coordination.Storage;
 
 /// <summary>Reads a log, which other processes may use.</summary>

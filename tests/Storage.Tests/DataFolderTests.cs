@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Storage.Tests;

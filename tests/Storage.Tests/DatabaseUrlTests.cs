@@ -1,3 +1,4 @@
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Postgres;
 using Npgsql;
 

@@ -1,3 +1,6 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Margins;
+
 namespace Coordination.Storage.Tests;
 
 /// <summary>The decisions of the margin, on a model of a volume of 1 GB. Its margin is 32 MB.</summary>

@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+
 namespace Coordination.Storage.Tests;
 
 /// <summary>Windows has its own implementation, which must behave like that of .NET.</summary>

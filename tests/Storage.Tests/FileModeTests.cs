@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 using Coordination.Storage.Tests.OldFolders;

@@ -1,3 +1,6 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Margins;
+
 namespace Coordination.Storage.Tests;
 
 /// <summary>The transitions of the margin, under random events of the appender, the disk monitor and the cleanup.</summary>

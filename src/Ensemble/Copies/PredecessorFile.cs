@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Ensemble.Copies;
 

@@ -1,6 +1,8 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble.Members;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
+using Coordination.Storage.Margins;
 
 namespace Coordination.Ensemble.Disk;
 

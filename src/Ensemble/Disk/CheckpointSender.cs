@@ -7,6 +7,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Ensemble.Disk;

@@ -1,4 +1,5 @@
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Ensemble.Disk;
 

@@ -2,6 +2,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

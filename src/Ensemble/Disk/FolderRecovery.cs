@@ -3,6 +3,7 @@ using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 

@@ -1,4 +1,6 @@
 using Coordination.Storage;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Ensemble.Disk;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Coordination.Storage;
+using Coordination.Storage.Margins;
 
 namespace Coordination.Ensemble.Disk;
 

@@ -1,4 +1,4 @@
-using Coordination.Storage;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Ensemble.Disk;
 

@@ -3,6 +3,7 @@ using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Protocol;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 using Coordination.Storage.Segments;
 
 namespace Coordination.Ensemble.Disk;

@@ -1,6 +1,7 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Margins;
 
 namespace Coordination.Ensemble.Rows;
 

@@ -4,6 +4,7 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Ensemble.Store;
 

@@ -3,6 +3,7 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
+using Coordination.Storage.Margins;
 using Coordination.Storage.Segments;
 
 namespace Coordination.Ensemble.Store;

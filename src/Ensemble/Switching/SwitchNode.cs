@@ -5,7 +5,7 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Transport;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Ensemble.Switching;

@@ -1,6 +1,7 @@
 using Coordination.Grains;
 using Coordination.Logging;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 using Orleans.Runtime;
 
 namespace Coordination.Hosting.Logging;

@@ -18,6 +18,7 @@ using Coordination.Server;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Orleans;
 using Orleans.Hosting;
 using Orleans.Providers;

@@ -1,6 +1,7 @@
 using Coordination.Hosting.Options;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Modes;
 

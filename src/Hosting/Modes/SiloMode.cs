@@ -5,6 +5,7 @@ using Coordination.Hosting.Switching;
 using Coordination.Server;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.Storage.Addresses;
 using Coordination.ZooKeeperFrontend.Serving;
 using Orleans.Hosting;
 

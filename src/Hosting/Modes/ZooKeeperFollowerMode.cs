@@ -7,6 +7,7 @@ using Coordination.Migration.Following;
 using Coordination.Server;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Segments;
 using Coordination.ZooKeeperFrontend.Serving;
 using FindServers = System.Func<

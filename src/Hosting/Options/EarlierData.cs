@@ -1,4 +1,5 @@
-using Coordination.Storage;
+using Coordination.Storage.Addresses;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Postgres;
 
 namespace Coordination.Hosting.Options;

@@ -1,5 +1,6 @@
 using Coordination.Migration.Files;
-using Coordination.Storage;
+using Coordination.Storage.Addresses;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Postgres;
 
 namespace Coordination.Hosting.Options;

@@ -1,7 +1,7 @@
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
-using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Options;
 

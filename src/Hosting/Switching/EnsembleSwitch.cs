@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Coordination.Ensemble;
 using Coordination.Ensemble.Switching;
 using Coordination.Hosting.Options;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Switching;
 

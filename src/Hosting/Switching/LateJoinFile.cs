@@ -1,6 +1,6 @@
 using System.Text;
 using Coordination.Ensemble.Switching;
-using Coordination.Storage;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Hosting.Switching;
 

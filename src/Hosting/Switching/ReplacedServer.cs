@@ -3,8 +3,8 @@ using Coordination.Hosting.Options;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
-using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Switching;
 

@@ -5,6 +5,8 @@ using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 

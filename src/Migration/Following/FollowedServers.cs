@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Migration.Following;
 

@@ -1,6 +1,6 @@
 using Coordination.Inspection.Control;
 using Coordination.Server;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Migration.Following;

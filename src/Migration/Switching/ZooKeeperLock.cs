@@ -4,7 +4,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Ensemble.Switching;
 using Coordination.Migration.Files;
-using Coordination.Storage;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Migration.Switching;
 

@@ -1,5 +1,7 @@
 using Coordination.Engine;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
+using Coordination.Storage.Margins;
 
 namespace Coordination.Server.Checkpoints;
 

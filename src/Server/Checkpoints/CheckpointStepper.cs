@@ -1,5 +1,6 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage;
+using Coordination.Storage.Margins;
 
 namespace Coordination.Server.Checkpoints;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Server.Background;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Checkpoints;

@@ -1,3 +1,6 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Margins;
+
 namespace Coordination.Storage.Backups;
 
 /// <summary>A new file for a full backup, whose writes fail before they take the last space of its volume.</summary>

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Storage.Backups;
 

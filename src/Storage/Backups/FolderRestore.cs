@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

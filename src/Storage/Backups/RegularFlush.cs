@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+
 namespace Coordination.Storage.Backups;
 
 /// <summary>Writes a file to the disk in small steps while it grows.</summary>

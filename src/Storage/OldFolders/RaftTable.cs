@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Storage.OldFolders;

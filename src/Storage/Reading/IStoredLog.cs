@@ -1,3 +1,4 @@
+using Coordination.Storage.Folders;
 using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Coordination.Storage.Disks;
 using Coordination.Storage.OldFolders;
 
 namespace Coordination.Storage.Segments;

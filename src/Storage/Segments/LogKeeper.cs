@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+
 namespace Coordination.Storage.Segments;
 
 /// <summary>The thread that prepares the next segment, and records the end of the log each second. No append waits for

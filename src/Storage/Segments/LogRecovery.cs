@@ -1,3 +1,5 @@
+using Coordination.Storage.Folders;
+
 namespace Coordination.Storage.Segments;
 
 /// <summary>Finds the end of a log, and tells a torn write from damage. It changes nothing. Starts, commands and the verifier all

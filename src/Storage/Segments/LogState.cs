@@ -1,3 +1,5 @@
+using Coordination.Storage.Folders;
+
 namespace Coordination.Storage.Segments;
 
 /// <summary>What a frame can store together with its rows. The first frame of each segment has it, so a start reads only the last

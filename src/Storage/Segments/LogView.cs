@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 
 namespace Coordination.Storage.Segments;

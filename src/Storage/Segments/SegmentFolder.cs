@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Storage.Segments;
 

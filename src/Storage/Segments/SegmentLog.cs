@@ -1,3 +1,6 @@
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
+using Coordination.Storage.Margins;
 using Coordination.Storage.Reading;
 
 namespace Coordination.Storage.Segments;

@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Storage.Segments;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Coordination.Engine;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Storage.Segments;
 

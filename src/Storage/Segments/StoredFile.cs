@@ -1,3 +1,4 @@
+using Coordination.Storage.Disks;
 using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Storage.Segments;

@@ -1,3 +1,4 @@
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 
 namespace Coordination.Storage.Segments;

@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Storage.Sqlite;
 

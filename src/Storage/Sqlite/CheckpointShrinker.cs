@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+
 namespace Coordination.Storage.Sqlite;
 
 /// <summary>Removes the free pages of a checkpoint in use. No other write may run meanwhile.</summary>

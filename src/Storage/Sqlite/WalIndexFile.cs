@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Coordination.Storage.Disks;
 using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Storage.Sqlite;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

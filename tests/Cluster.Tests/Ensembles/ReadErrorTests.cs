@@ -1,4 +1,4 @@
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 

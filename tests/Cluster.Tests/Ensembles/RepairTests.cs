@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Coordination.Cluster.Tests.Histories.Faults;
 using Coordination.Cluster.Tests.Load;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Cluster.Tests.Ensembles;

@@ -91,7 +91,7 @@ public sealed class StoppedFolderTests
         await RunAsync(0, "backup", intact, "--data-dir", source, "--accept-loss");
         await RunAsync(0, "verify", intact);
         Assert.Contains(Warning, (await RunAsync(0, [.. restore, "--accept-loss", "--allow-founding"])).Error);
-        Assert.True(new Storage.FoundingFile(target).IsFolderOfEnsemble());
+        Assert.True(new Storage.Folders.FoundingFile(target).IsFolderOfEnsemble());
 
         await using (var standalone = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = target }))
             Assert.Equal(["kept", "zookeeper"], (await standalone.ListAsync()).Order());

@@ -1,5 +1,5 @@
 using Coordination.Compatibility.Tests.Moving.Servers;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -9,6 +9,7 @@ using Coordination.Migration.Files;
 using Coordination.Server.Backups;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -4,7 +4,7 @@ using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Migration.Switching;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Migration;
 using Coordination.Migration.Files;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -9,7 +9,7 @@ using Coordination.Hosting.Options;
 using Coordination.Hosting.Switching;
 using Coordination.Migration;
 using Coordination.Migration.Switching;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -5,6 +5,7 @@ using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

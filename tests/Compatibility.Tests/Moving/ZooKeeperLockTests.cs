@@ -4,7 +4,7 @@ using Coordination.Ensemble.Switching;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -7,6 +7,7 @@ using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
 using Coordination.Migration.Files;
 using Coordination.Storage;
+using Coordination.Storage.Addresses;
 
 namespace Coordination.Compatibility.Tests.Security;
 

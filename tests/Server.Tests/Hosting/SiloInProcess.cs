@@ -15,6 +15,7 @@ using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

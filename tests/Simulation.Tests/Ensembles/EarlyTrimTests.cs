@@ -18,6 +18,9 @@ using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
+using Coordination.Storage.Margins;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -8,6 +8,7 @@ using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -9,6 +9,7 @@ using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Simulation.Tests.Ensembles;

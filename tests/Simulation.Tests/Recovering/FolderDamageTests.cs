@@ -1,6 +1,7 @@
 using Coordination.Ensemble.Recovering;
 using Coordination.Server;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using static Coordination.Simulation.Tests.Recovering.TestFolders;
 
 namespace Coordination.Simulation.Tests.Recovering;

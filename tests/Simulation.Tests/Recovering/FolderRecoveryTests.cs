@@ -5,6 +5,7 @@ using Coordination.Ensemble.Servers;
 using Coordination.Server;
 using Coordination.Server.Backups;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using static Coordination.Simulation.Tests.Recovering.TestFolders;
 
 namespace Coordination.Simulation.Tests.Recovering;

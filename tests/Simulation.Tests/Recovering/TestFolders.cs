@@ -6,7 +6,7 @@ using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Server;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Simulation.Tests.Recovering;
 

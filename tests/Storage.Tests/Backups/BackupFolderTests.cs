@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Storage.Tests.Backups;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Storage.Tests.Backups;
 

@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Folders;
 using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

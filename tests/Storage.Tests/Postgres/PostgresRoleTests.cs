@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Postgres;
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Postgres;
 using Npgsql;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Postgres;
 
 namespace Coordination.Storage.Tests.Postgres;

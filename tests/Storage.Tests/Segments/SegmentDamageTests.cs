@@ -1,3 +1,4 @@
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;

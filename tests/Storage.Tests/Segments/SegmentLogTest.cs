@@ -1,3 +1,4 @@
+using Coordination.Storage.Folders;
 using Coordination.Storage.Segments;
 
 namespace Coordination.Storage.Tests.Segments;

@@ -1,5 +1,5 @@
 using Coordination.Hosting.Options;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Segments;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Options;

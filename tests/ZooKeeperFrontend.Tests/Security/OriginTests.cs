@@ -4,6 +4,7 @@ using Coordination.Server;
 using Coordination.Server.History;
 using Coordination.Server.Memory;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Postgres;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Security;

@@ -1,6 +1,6 @@
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Options.Images;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Disks;
 using static System.FormattableString;
 
 namespace Coordination.Storage.Backups.Changes;

@@ -1,3 +1,5 @@
+using Coordination.Storage.Disks;
+
 namespace Coordination.Storage.Backups.Changes;
 
 /// <summary>Deletes the change files that no kept backup needs, and the oldest ones if all take too much space.</summary>

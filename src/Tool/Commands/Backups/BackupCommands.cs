@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Protocol;
 using Coordination.Storage;
+using Coordination.Storage.Disks;
 
 namespace Coordination.Tool.Commands.Backups;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Server.Backups;
 using Coordination.Server.Cluster;
-using Coordination.Storage;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Postgres;
 using Coordination.Tool.Output;
 

@@ -3,6 +3,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Inspection;
 using Coordination.Server.Backups;
 using Coordination.Storage;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
 using Coordination.Tool.Commands.Data.Files;

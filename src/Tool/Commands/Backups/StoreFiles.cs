@@ -1,6 +1,6 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble.Recovering;
-using Coordination.Storage;
+using Coordination.Storage.Addresses;
 using Coordination.Storage.Backups;
 using Coordination.Tool.Output;
 

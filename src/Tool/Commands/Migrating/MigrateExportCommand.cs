@@ -3,8 +3,9 @@ using Coordination.Engine;
 using Coordination.Migration.Exporting;
 using Coordination.Migration.Files;
 using Coordination.Server.Backups;
-using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Output;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Tests.OldFolders;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;

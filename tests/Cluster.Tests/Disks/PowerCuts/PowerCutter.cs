@@ -1,5 +1,5 @@
 using Coordination.Ensemble.Messages;
-using Coordination.Storage;
+using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 

@@ -5,9 +5,9 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
 using Coordination.Server.Backups;
 using Coordination.Server.Tests.Hosting;
-using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Server.Tests.Replicas.Backups;
 

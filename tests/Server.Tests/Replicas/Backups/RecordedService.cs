@@ -9,6 +9,8 @@ using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Server.Tests.Replicas.Backups;
 

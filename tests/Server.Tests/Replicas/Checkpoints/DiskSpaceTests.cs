@@ -4,8 +4,9 @@ using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
-using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Disks;
+using Coordination.Storage.Margins;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
