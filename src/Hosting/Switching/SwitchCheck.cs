@@ -79,7 +79,11 @@ internal sealed class SwitchCheck
         string path = Path.Combine(folder, LogFile.Name);
         if (!File.Exists(path) || FolderRestore.IsInterrupted(folder))
             return SiloData.None;
-        using var log = IStoredLog.Open(folder, FolderLock.IsTaken(folder));
+        bool isInUse = FolderLock.IsTaken(folder);
+        using var log = IStoredLog.Open(folder, isInUse);
+        // A log without its segments must not look empty.
+        if (!isInUse)
+            log.CheckAsStart();
         return log.ReadRaft() is { HasJoined: true } ? SiloData.Member
             : log.ReadTail().Position > 0 ? SiloData.Imported
             : SiloData.None;

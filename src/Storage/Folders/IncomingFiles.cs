@@ -67,9 +67,20 @@ internal static class IncomingFiles
             Directory.Delete(subfolder, recursive: true);
     }
 
-    /// <summary>Reads the file of an accepted log; null if there is none, or if it has an old format.</summary>
-    public static LogFile? ReadAcceptedLog(string folder) =>
-        Path.Combine(folder, AcceptedName, LogFile.Name) is var path && File.Exists(path) ? LogFile.Read(path) : null;
+    /// <summary>Reads the file of an accepted log; null if there is none, or if it has an old format or damage.</summary>
+    public static LogFile? ReadAcceptedLog(string folder)
+    {
+        try
+        {
+            string path = Path.Combine(folder, AcceptedName, LogFile.Name);
+            return File.Exists(path) ? LogFile.Read(path) : null;
+        }
+        catch (Exception failure) when (DiskDamage.IsCauseOf(failure))
+        {
+            // The start reports it when the file is in its place, from where a repair can set it aside.
+            return null;
+        }
+    }
 
     // The new files may need this room to be opened. A log that was set aside has taken its rows along.
     private static void DeleteReplacedRows(string folder, string acceptedLog)
@@ -78,6 +89,7 @@ internal static class IncomingFiles
         if (ReadAcceptedLog(folder) is not { } accepted)
             return;
         SegmentFolder.DeleteAll(folder, except: accepted);
-        PrivateFiles.LimitFolder(new SegmentFolder(folder, accepted).Path, acceptedLog);
+        if (new SegmentFolder(folder, accepted).Path is var segments && Directory.Exists(segments))
+            PrivateFiles.LimitFolder(segments, acceptedLog);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class LogConversion
     private void Copy()
     {
         long oldest = _log.ReadLastTrimmed().Position + 1;
-        // The old log names none, so these are left from an interrupted attempt.
+        // The old log has no segments, so any that exist are left from an interrupted attempt.
         SegmentFolder.DeleteAll(_folder);
         DeleteCopy();
         _options.Report($"converting the log in {_folder} to segment files");
@@ -188,6 +188,9 @@ internal sealed class LogConversion
 
     private long FindFirstThatFits(long room, long oldest)
     {
+        // A copy is hardly larger than the old files, so a large disk needs no count of the rows.
+        if (2 * new DirectoryInfo(_folder).EnumerateFiles($"{LogFile.Name}*").Sum(static file => file.Length) < room)
+            return oldest;
         long first = _tail.Position + 1;
         try
         {

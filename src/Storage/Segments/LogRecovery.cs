@@ -14,9 +14,8 @@ namespace Coordination.Storage.Segments;
 ///  3  Such a segment precedes one that has a frame.               damage
 ///  4  A segment has a frame, but not at its beginning.            damage
 ///  5  An invalid head of the last segment precedes a valid one.   damage
-///  6  The last frame has an invalid body, and the bounds cover    damage
-///     it, or a later segment has a head.
-///  7  The last frame has an invalid body otherwise.               torn: the log ends before it
+///  6  The last frame has an invalid body, within the bounds.      damage
+///  7  The last frame has an invalid body, after the bounds.       torn: the log ends before it
 ///  8  The log ends before its bounds.                             damage
 ///  9  A file after the bounds has no frame, or only a torn one.   spare
 /// 10  A read fails.                                               neither: the caller gets the error
@@ -129,9 +128,10 @@ internal sealed class LogRecovery : IDisposable
 
     private FramePlace FindEnd(LogBounds bounds)
     {
-        for (bool mayBeTorn = true; _segments.Count > 0; mayBeTorn = false)
+        // The predecessor of a torn segment can also end with a torn frame, which an earlier power failure has left.
+        while (_segments.Count > 0)
         {
-            var end = ScanLast(bounds, mayBeTorn);
+            var end = ScanLast(bounds);
             if (end.Offset > 0)
                 return end;
             RemoveLast();
@@ -139,7 +139,7 @@ internal sealed class LogRecovery : IDisposable
         return default;
     }
 
-    private FramePlace ScanLast(LogBounds bounds, bool mayBeTorn)
+    private FramePlace ScanLast(LogBounds bounds)
     {
         var segment = _segments[^1];
         using var reader = new FrameReader(segment);
@@ -159,7 +159,7 @@ internal sealed class LogRecovery : IDisposable
         using var again = new FrameReader(segment);
         if ((again.Read(current.LastFrame) is { } last ? again.FindInvalidRow(last) : previous.End.Position) is { } invalid)
         {
-            if (mayBeTorn && !bounds.Covers(segment.Number, current.End.Offset))
+            if (!bounds.Covers(segment.Number, current.End.Offset))
                 current = previous;
             else
                 Damage ??= LogErrors.Damaged(segment.File.Path, invalid);

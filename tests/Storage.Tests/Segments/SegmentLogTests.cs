@@ -86,11 +86,13 @@ public sealed class SegmentLogTests : SegmentLogTest
         Assert.Equal(intact, Log.ReadTail());
     }
 
-    [Fact]
-    public void Start_deletes_a_segment_whose_first_frame_is_torn()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Start_deletes_a_segment_whose_first_frame_is_torn(bool isPredecessorTorn)
     {
-        AppendFrames(2);
         byte[] bounds = DataFiles.Read(DataFiles.Bounds(Root));
+        AppendFrames(2);
         string first = Log.View.Last.File.Path;
         byte[] content = DataFiles.Read(first);
         Append([20_000]);
@@ -99,6 +101,11 @@ public sealed class SegmentLogTests : SegmentLogTest
         DataFiles.Write(first, 0, content);
         string torn = DataFiles.DamageLog(Root, Rows[^1].Body.Span[^100..]);
         Rows.RemoveAt(2);
+        if (isPredecessorTorn)
+        {
+            DataFiles.DamageLog(Root, Rows[1].Body.Span);
+            Rows.RemoveAt(1);
+        }
 
         Reopen();
 

@@ -87,7 +87,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         // From here on, the folder must keep what this start has found.
         _state = _folder.Read();
         var previous = _state.Tail;
-        var row = ScriptedFolder.RowAfter(previous, Small(), random);
+        var row = ScriptedFolder.RowAfter(previous, random.Next(2) == 0 ? Small() : ScriptedFolder.SegmentLength, random);
         Begin(StepKind.Append, _state with { Tail = row.AsTail() });
         await _folder.WriteAsync(previous, [row]);
         await StopAsync();
