@@ -168,6 +168,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         foreach (int silo in failing)
             service.Disks[silo].Heal();
         await service.VerifyAsync();
+        Assert.All(service.Silos, static silo => Assert.DoesNotMatch("Found damaged data.*cannot be copied", silo.Output));
         if (row.When == Occasion.Repair)
             await service.VerifyRepairAsync(victim);
     }
