@@ -3,6 +3,7 @@ using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Ensembles;
+using Coordination.Cluster.Tests.Histories.Logs;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
@@ -34,6 +35,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         });
         var contender = new DistributedLock(client, holder.LockPath).AcquireAsync();
 
+        var archive = mode.HasDatabase ? null : new LogArchive(cluster);
         await ReplaceAllAsync(SiloVersion.Current);
         await using (var upgraded = OrleansWriter.Start(ReleasedVersion.CurrentClient, cluster, s_sessionTimeout, "current"))
         {
@@ -45,13 +47,13 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.False(contender.IsCompleted, "the lock has a second holder");
         await holder.StopAsync();
         await using var next = await Wait.ForAsync(contender);
-        output.WriteLine(await load.VerifyAsync());
+        output.WriteLine(await load.VerifyAsync(archive: archive));
 
         async Task ReplaceAllAsync(SiloVersion version)
         {
             for (int index = 0; index < cluster.Silos.Count; index++)
             {
-                await ChangeVersionAsync(cluster, index, version, load);
+                await ChangeVersionAsync(cluster, index, version, load, archive);
                 await holder.WaitUntilAllWriteAsync();
                 if (mode == ClusterMode.LogGrain)
                     await LogGrainTerms.FindWriterAsync(cluster.Silos);
@@ -191,8 +193,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await ExpectEventAsync(cluster, "/subscribed", recorder);
         if (mode.HasDatabase)
             await LogGrainTerms.FindWriterAsync(cluster.Silos);
-        await ChangeVersionAsync(cluster, index: 0, released, load);
-        output.WriteLine(await load.VerifyAsync());
+        var archive = mode.HasDatabase ? null : new LogArchive(cluster);
+        await ChangeVersionAsync(cluster, index: 0, released, load, archive);
+        output.WriteLine(await load.VerifyAsync(archive: archive));
     }
 
     internal static async Task ReplaceAsync(SiloProcess silo, SiloVersion version, WriteLoad load)
@@ -204,13 +207,15 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     }
 
     // The released version cannot open a converted folder, so its server receives the data of the others.
-    private static async Task ChangeVersionAsync(ITestCluster cluster, int index, SiloVersion version, WriteLoad load)
+    private static async Task ChangeVersionAsync(
+        ITestCluster cluster, int index, SiloVersion version, WriteLoad load, LogArchive? archive)
     {
         if (cluster is not EnsembleCluster ensemble || version == SiloVersion.Current)
         {
             await ReplaceAsync(cluster.Silos[index], version, load);
             return;
         }
+        await archive!.SaveAsync();
         await ensemble.ReplaceFolderAsync(index, version);
         await load.WaitUntilAllWriteAsync();
     }

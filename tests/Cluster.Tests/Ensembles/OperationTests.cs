@@ -191,7 +191,9 @@ public sealed class OperationTests(ITestOutputHelper output)
         await lagging.KillAsync();
         lagging.LaunchAgain();
         output.WriteLine(await load.VerifyAsync());
-        Assert.Empty(ensemble.Silos.SelectMany(static silo => Directory.GetDirectories(silo.DataDirectory)));
+        Assert.All(
+            ensemble.Silos,
+            static silo => Assert.Contains("segments-", Assert.Single(Directory.GetDirectories(silo.DataDirectory))));
     }
 
     [Theory]
