@@ -85,9 +85,8 @@ public sealed class BackupChainTests : IDisposable
             await SaveAsync(silo.ConnectionString, path);
         string missing = Copies("*.changes")[^1];
         await silo.StopAsync();
-        string earlier = Directory.CreateDirectory(_files.Combine("earlier")).FullName;
-        foreach (string file in Directory.GetFiles(silo.DataFolder))
-            File.Copy(file, Path.Combine(earlier, Path.GetFileName(file)));
+        string earlier = _files.Combine("earlier");
+        DataFiles.Copy(silo.DataFolder, earlier);
         string moment = $"{DateTime.UtcNow:O}";
         await silo.RestartAsync();
         await SaveAsync(silo.ConnectionString, "/shop/third");

@@ -26,12 +26,16 @@ internal sealed class BoundsFile : IDisposable
     // Guards the replacement of _bounds and _updates, and is held during the flush.
     private readonly Lock _gate = new();
     private volatile LogBounds _bounds;
+    private volatile bool _isInherited = true;
     private long _updates;
 
     private BoundsFile(StoredFile file, long salt, LogBounds bounds, long updates) =>
         (_file, _salt, _bounds, _updates) = (file, salt, bounds, updates);
 
     public LogBounds Bounds => _bounds;
+
+    /// <summary>Whether the latest slot was written before this file was opened.</summary>
+    public bool IsInherited => _isInherited;
 
     /// <summary>Creates and flushes the file. The caller flushes its name.</summary>
     public static void Create(SegmentFolder folder, LogBounds bounds)
@@ -81,6 +85,7 @@ internal sealed class BoundsFile : IDisposable
             Flush();
             _updates++;
             _bounds = bounds;
+            _isInherited = false;
         }
     }
 

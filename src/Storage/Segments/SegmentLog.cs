@@ -276,7 +276,7 @@ internal sealed class SegmentLog : ILog, IFolderLog
     }
 
     /// <inheritdoc cref="SpareSegments.DeleteAll"/>
-    public void DeleteSpares() => RunBetweenTrims(() => Change(_writer.Spares.DeleteAll));
+    public void DeleteSpares() => RunBetweenTrims(() => Change(_writer.DeleteSpares));
 
     public void RunBetweenTrims(Action action)
     {

@@ -55,22 +55,24 @@ internal sealed class SegmentWriter(LogRecovery recovered, LogOptions options)
     public void TakeOver(long lastFrame)
     {
         var view = _view;
-        foreach (long number in Folder.ListNumbers())
-        {
-            string path = Folder.PathOf(number);
-            // Otherwise a later write to the file could complete a torn first frame, which would hide the rows written until then.
-            if (number > view.Last.Number)
-                File.Delete(path);
-            else if (number < view.Segments[0].Number)
-                Spares.Release(number, new FileInfo(path).Length);
-        }
+        long[] numbers = [.. Folder.ListNumbers()];
+        // Otherwise a later write to the file could complete a torn first frame, which would hide the rows written until then.
+        foreach (long number in numbers.Where(number => number > view.Last.Number))
+            File.Delete(Folder.PathOf(number));
         Folder.Flush();
 
-        if (!_bounds.Bounds.Covers(view.Last.Number, view.End))
-            Rewrite(view.Last.File, lastFrame, view.End);
-        // The latest slot becomes durable before the other one is overwritten.
+        // The latest slot becomes durable before the other one is overwritten, and before a segment of its trim is released.
         _bounds.Flush();
-        UpdateBounds();
+        if (!_bounds.Bounds.Covers(view.Last.Number, view.End))
+        {
+            Rewrite(view.Last.File, lastFrame, view.End);
+            UpdateBounds();
+        }
+        long[] spares = Array.FindAll(numbers, number => number < view.Segments[0].Number);
+        if (spares.Length > SpareSegments.MaxReleased)
+            RenewBounds();
+        foreach (long number in spares)
+            Spares.Release(number, new FileInfo(Folder.PathOf(number)).Length);
     }
 
     /// <summary>Writes and flushes one frame.</summary>
@@ -82,6 +84,7 @@ internal sealed class SegmentWriter(LogRecovery recovered, LogOptions options)
         var view = _view;
         long position = rows.Count > 0 ? rows[0].Position : view.Tail.Position + 1;
         Invariant.Check(position > view.Trimmed.Position && position <= view.Tail.Position + 1, "a frame leaves a gap");
+        RenewBounds();
         bool truncates = position <= view.Tail.Position;
         byte[] encoded = state?.Encode() ?? [];
         int reserve = rows.Count == 0 && state is not null ? 0 : options.Reserve;
@@ -114,6 +117,13 @@ internal sealed class SegmentWriter(LogRecovery recovered, LogOptions options)
 
     /// <inheritdoc cref="SpareSegments.Prepare"/>
     public void PrepareSpare() => Spares.Prepare(_view.Bytes, fills: Volatile.Read(ref _usualFrame) <= MaxSmallFrame);
+
+    /// <inheritdoc cref="SpareSegments.DeleteAll"/>
+    public void DeleteSpares()
+    {
+        RenewBounds();
+        Spares.DeleteAll();
+    }
 
     /// <summary>Makes a trim durable. Appends can continue meanwhile, but no other trim.</summary>
     /// <exception cref="LogUnavailableException">Nothing was changed.</exception>
@@ -193,6 +203,14 @@ internal sealed class SegmentWriter(LogRecovery recovered, LogOptions options)
         Invariant.Check(end.Position == tail.Position + 1, "the rows of a frame are not consecutive");
         _view = view with { Segments = segments, Tail = tail, End = end.Offset, Bytes = end.BytesBefore };
         _state = state;
+    }
+
+    // The flush of the inherited bounds can have failed, so they are written again before the first change relies on them. The
+    // start does not do that, because a start that is rejected later must leave the folder as it was.
+    private void RenewBounds()
+    {
+        if (_bounds.IsInherited)
+            UpdateBounds();
     }
 
     private void UpdateBounds()

@@ -10,7 +10,7 @@ namespace Coordination.Storage.Segments;
 internal sealed class SpareSegments(SegmentFolder folder, LogOptions options, long nextNumber)
 {
     // What one trim releases under a steady load of large values.
-    private const int MaxReleased = 24;
+    public const int MaxReleased = 24;
     // The flushes of the log wait behind those of a spare.
     private const int ZerosPerFlush = 1 << 20;
 

@@ -53,7 +53,13 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
             rows.Add(rows[^1].AsTail().Next(zxid, zxid, batch.Body.ToArray()));
         }
         var ensemble = new EnsembleState(Guid.Empty, 1, [.. ServerList.Parse("1=a:1,2=b:1")], 0, []);
-        _folder.Write(new FolderWrite(null, default, rows, new StoredState(1, MemberId.None, rows.Count, ensemble)));
+        // One write for each row, because a trim frees only whole segments, and a write does not span two.
+        LogTail previous = default;
+        foreach (var row in rows)
+        {
+            _folder.Write(new FolderWrite(null, previous, [row], new StoredState(1, MemberId.None, row.Position, ensemble)));
+            previous = row.AsTail();
+        }
         var options = new MemberOptions { Servers = ensemble.Servers, ClientAddress = "", Seed = 1 };
         _gate.Open(new Member(_folder.Load(), options, new DiskThread(_folder, _gate, _log), this), static () => { });
         var state = CoordinationState.Genesis();
@@ -91,7 +97,7 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         Assert.Equal(1, await TrimAsync());
 
         ended.SetResult();
-        await Wait.UntilAsync(() => Directory.GetDirectories(_directory.Path).Length == 0);
+        await Wait.UntilAsync(() => Directory.GetDirectories(_directory.Path, $"{IncomingFiles.TemporaryPrefix}*").Length == 0);
         Assert.InRange(await TrimAsync(), 10, 17);
     }
 

@@ -1,4 +1,5 @@
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 using static Coordination.Simulation.Tests.Recovering.TestFolders;
 
 namespace Coordination.Simulation.Tests.Recovering;
@@ -106,7 +107,7 @@ public sealed class FolderChoiceTests : IDisposable
         string path = await _folders.CreateAsync(1, _log);
         string received = await _folders.CreateAsync(1, _log.Create("/received"));
         await Start(received).DisposeAsync();
-        Directory.Move(received, Path.Combine(path, "accepted"));
+        IncomingFiles.Accept(path, received);
         using var folders = Open(path);
         Assert.NotNull((await LoadAsync(folders)).State.Tree.Find("/received"u8));
     }
