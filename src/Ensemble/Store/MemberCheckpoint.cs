@@ -24,7 +24,8 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
 
     public async ValueTask<long> PrepareAsync(long position, CancellationToken cancellationToken)
     {
-        await AwaitCommitAsync(position, waited => files.Folder.Margin.IsUrgent && !CanStoreMore(position, waited), cancellationToken);
+        await AwaitCommitAsync(
+            position, waited => files.Folder.Margin.IsUrgent && !CanStoreMore(position, waited), cancellationToken);
         return _rules.CanCheckpoint(position, folder.Commit) ? position : folder.Commit;
     }
 
