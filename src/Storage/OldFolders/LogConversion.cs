@@ -10,9 +10,6 @@ namespace Coordination.Storage.OldFolders;
 /// complete log, and an earlier version either opens the old log or rejects the new one.</remarks>
 internal sealed class LogConversion
 {
-    private const int MaxFrameRows = 4096;
-    private const int MaxFrameBytes = 1 << 20;
-
     private readonly string _folder;
     private readonly string _copy;
     private readonly OldLog _log;
@@ -21,9 +18,6 @@ internal sealed class LogConversion
     private readonly LogTail _tail;
     // The last row that the checkpoint contains; 0 if the checkpoint is unknown, so that all rows are needed.
     private readonly long _checkpoint;
-    // The last row that the current attempt has read, and the bytes that it has copied.
-    private long _lastRead;
-    private long _copiedBytes;
 
     private LogConversion(string folder, OldLog log, long checkpoint, LogOptions options)
     {
@@ -63,9 +57,6 @@ internal sealed class LogConversion
         return state.Position;
     }
 
-    // Each frame and each segment leaves a little unused.
-    private static long MeasureRow(long length) => length + (length / 16) + Frame.EntryLength;
-
     private void Copy()
     {
         long oldest = _log.ReadLastTrimmed().Position + 1;
@@ -77,11 +68,19 @@ internal sealed class LogConversion
         var space = DiskSpace.Measure(_folder);
         long room = space.IsKnown ? space.Available - space.Margin : long.MaxValue;
         long intact = oldest;
-        long first;
-        do
-            first = Math.Max(intact, FindFirstThatFits(room, oldest));
-        while (!TryCopy(first, ref room, ref intact));
+        var copy = new LogCopy(_log, FindFirstThatFits(room, oldest));
+        // Each failure lowers the room or raises the first intact row, so the attempts end.
+        while (TryWrite(copy) is { } failure)
+        {
+            // A full disk shows that the figures of the file system were wrong, as with a quota.
+            if (FullVolume.IsCauseOf(failure))
+                room = copy.CopiedBytes / 2;
+            else
+                intact = SkipDamage(copy.Next, failure);
+            copy = new LogCopy(_log, Math.Max(intact, FindFirstThatFits(room, oldest)));
+        }
 
+        long first = copy.First;
         if (first > oldest)
             FlushCheckpoint();
         if (first > intact)
@@ -92,71 +91,38 @@ internal sealed class LogConversion
         }
     }
 
-    // Each failure lowers the room or raises the first intact row, so the attempts end.
-    private bool TryCopy(long first, ref long room, ref long intact)
+    // Returns the failure if a copy with less history can avoid it.
+    private Exception? TryWrite(LogCopy copy)
     {
-        (_lastRead, _copiedBytes) = (first - 1, 0);
         try
         {
-            CopyFrom(first);
-            return true;
+            copy.WriteTo(_copy, _file, _options);
+            return null;
         }
         catch (Exception failure)
         {
             DeleteCopy();
-            if (FullVolume.IsCauseOf(failure) && first >= FindFirstNeeded())
-                throw NoRoom(first, failure);
             if (FullVolume.IsCauseOf(failure))
-            {
-                // The figures of the file system were wrong, as with a quota.
-                room = _copiedBytes / 2;
-                return false;
-            }
-            if (!DiskDamage.IsCauseOf(failure) || !CanSkip(_lastRead + 1))
-                throw;
-            intact = FindIntactHistory(_lastRead + 1);
-            _options.Report($"warning: skipping the history before row {intact}, which the checkpoint contains: {failure.Message}");
-            return false;
+                return copy.First < FindFirstNeeded() ? failure : throw NoRoom(copy, failure);
+            if (DiskDamage.IsCauseOf(failure) && CanSkip(copy.Next))
+                return failure;
+            throw;
         }
     }
 
-    private void CopyFrom(long first)
+    // A log has no gaps, so it also loses the intact rows before a damaged one.
+    private long SkipDamage(long damaged, Exception failure)
     {
-        var previous = _log.ReadTailAt(first - 1) ?? throw LogErrors.Missing(_log.Path, first - 1);
-        using var rows = _log.Read(previous, long.MaxValue, CancellationToken.None).GetEnumerator();
-        var start = ReadRows(rows, maxRows: 1) is [var firstRow] ? new LogStart(previous, firstRow) : (LogStart?)null;
-        string path = Path.Combine(PrivateFiles.CreateFolder(_copy).FullName, LogFile.Name);
-        var raft = _log.ReadRaft();
-        // The first versions kept the permit when they bootstrapped an ensemble.
-        var state = new LogState(raft, _log.AllowsFounding && raft is not { HasJoined: true });
-        SegmentLog.Create(path, _file, start, state, _options);
-
-        var copy = SegmentLog.Open(path, _options);
-        try
+        long intact = FindIntactHistory(damaged);
+        if (FindFirstUnsaved() is var unsaved && unsaved < intact)
         {
-            copy.TakeOver();
-            while (ReadRows(rows, MaxFrameRows) is { Count: > 0 } frame)
-            {
-                copy.Replace(frame, copy.ReadTail(), raft: null);
-                _copiedBytes += frame.Sum(static row => MeasureRow(row.Body.Length));
-            }
-            Engine.Invariant.Check(copy.ReadTail() == _tail, "the copy of a log has another tail");
+            throw new LogCorruptException(
+                $"{failure.Message}. The log is unchanged, because its conversion would lose the rows from {unsaved} to {intact - 1}, "
+                + "which the continuous backup lacks. The checkpoint has their effects. To give up only their history, start once "
+                + "without --backup-changes");
         }
-        finally
-        {
-            copy.Close();
-        }
-    }
-
-    private List<LogRow> ReadRows(IEnumerator<LogRow> rows, int maxRows)
-    {
-        var frame = new List<LogRow>();
-        for (long bytes = 0; frame.Count < maxRows && bytes < MaxFrameBytes && rows.MoveNext(); bytes += rows.Current.Body.Length)
-        {
-            frame.Add(rows.Current);
-            _lastRead = rows.Current.Position;
-        }
-        return frame;
+        _options.Report($"warning: skipping the history before row {intact}, which the checkpoint contains: {failure.Message}");
+        return intact;
     }
 
     private bool CanSkip(long position) => position <= _checkpoint && position < _tail.Position;
@@ -196,7 +162,7 @@ internal sealed class LogConversion
         {
             foreach (var (position, length) in _log.ReadLengths())
             {
-                room -= MeasureRow(length);
+                room -= LogCopy.MeasureRow(length);
                 if (room < 0)
                     return Math.Min(first, FindFirstNeeded());
                 first = position;
@@ -210,18 +176,20 @@ internal sealed class LogConversion
         return oldest;
     }
 
-    private long FindFirstNeeded()
+    private long FindFirstNeeded() => Math.Max(_log.ReadLastTrimmed().Position + 1, Math.Min(_checkpoint, FindFirstUnsaved()));
+
+    private long FindFirstUnsaved()
     {
-        long oldest = _log.ReadLastTrimmed().Position + 1;
         long unsaved = _options.FindFirstUnsaved(_file.TicketKey);
         // A backup that lacks trimmed rows cannot be continued from this log in any case.
-        return Math.Max(oldest, unsaved >= oldest ? Math.Min(_checkpoint, unsaved) : _checkpoint);
+        return unsaved > _log.ReadLastTrimmed().Position ? unsaved : long.MaxValue;
     }
 
-    private LogUnavailableException NoRoom(long first, Exception failure)
+    private LogUnavailableException NoRoom(LogCopy copy, Exception failure)
     {
-        long needed = _log.ReadLengths().TakeWhile(row => row.Position >= first).Sum(static row => MeasureRow(row.Length));
-        long missing = Math.Max(0, needed - _copiedBytes) + (4L * _options.MinSegmentLength);
+        long needed = _log.ReadLengths().TakeWhile(row => row.Position >= copy.First)
+            .Sum(static row => LogCopy.MeasureRow(row.Length));
+        long missing = Math.Max(0, needed - copy.CopiedBytes) + (4L * _options.MinSegmentLength);
         return new LogUnavailableException(
             $"the log in {_folder} cannot be converted to segment files, and is unchanged: the disk lacks about {missing} bytes "
             + $"for the rows that neither the checkpoint nor a backup can replace ({failure.Message})", failure)

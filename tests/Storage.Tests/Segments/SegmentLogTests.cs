@@ -130,6 +130,26 @@ public sealed class SegmentLogTests : SegmentLogTest
     }
 
     [Fact]
+    public async Task First_write_after_a_start_stores_the_trim_again_whose_flush_may_have_failed()
+    {
+        AppendFrames(3, length: 100);
+        Reopen();
+        byte[] durable = DataFiles.Read(DataFiles.Bounds(Root));
+        await Log.TrimAsync(3, default);
+        Reopen();
+        byte[] cached = DataFiles.Read(DataFiles.Bounds(Root));
+
+        Append([100]);
+
+        // After a power failure, the disk lacks the slot of the trim.
+        string cut = Copy();
+        int slot = cached.AsSpan().CommonPrefixLength(durable) / 4096 * 4096;
+        DataFiles.Write(DataFiles.Bounds(cut), slot, durable.AsSpan(slot, Math.Min(4096, durable.Length - slot)));
+        await using var log = OpenCopy(cut);
+        Assert.Equal(2, log.ReadLastTrimmed().Position);
+    }
+
+    [Fact]
     public void Newest_segment_is_missed_directly_after_its_first_append()
     {
         Append([20_000]);
