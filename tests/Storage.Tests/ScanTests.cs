@@ -45,7 +45,7 @@ public sealed class ScanTests : IDisposable
         else if (damage == "older segment")
             DataFiles.Write(last, 0, older);
         else
-            File.Delete(damage switch { "bounds" => DataFiles.Bounds(_temp.Path), "log.db" => _temp.File(damage), _ => last });
+            Remove(damage switch { "bounds" => DataFiles.Bounds(_temp.Path), "log.db" => _temp.File(damage), _ => last });
         ExpectDamage(() => Complete(() => scan.Step(default)));
     }
 
@@ -160,6 +160,9 @@ public sealed class ScanTests : IDisposable
         Assert.True(failure is not null && DiskDamage.IsCauseOf(failure), $"{failure}");
         return failure;
     }
+
+    // Under Wine, a deleted file keeps its name while it is open.
+    private void Remove(string file) => File.Move(file, _temp.File("removed"));
 
     private DataFolder Open(IEnumerable<ZnodeChange>? znodes = null) =>
         DataFolder.Open(_temp.Path, Genesis.State, Genesis.Znodes().Concat(znodes ?? []));
