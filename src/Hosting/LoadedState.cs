@@ -18,9 +18,7 @@ internal sealed record LoadedState(IDataStore Store, Replica Replica, SessionTra
         long began = permission.Now;
         var log = new ReadAheadLog(store.Log);
         var replica = await ReplicaLoader.LoadAsync(identity, log, store.Checkpoint, tracker, cancellationToken);
-        var (level, maxLevel) = (replica.State.FormatLevel, mode.Options[KnownOptions.FormatLevel]);
-        if (level > maxLevel)
-            throw new OptionException($"the log has format level {level}, which is above --format-level {maxLevel}");
+        SiloStore.ExpectFormatLevel(mode.Options, replica.State.FormatLevel);
         // The replica contains at least what the log contained when the load started.
         if (mode.SyncLimit is { } limit)
             permission.SetFreshUntil(began + (long)limit.TotalMilliseconds);

@@ -34,8 +34,39 @@ internal static class SiloStore
     {
         ExpectNoFollower(options);
         var znodes = Genesis.Znodes(options.FirstFormatLevel);
-        var log = new LogOptions { Report = report, FindFirstUnsaved = ticketKey => FindFirstUnsaved(options, ticketKey) };
+        var log = new LogOptions
+        {
+            Report = report,
+            FindFirstUnsaved = ticketKey => FindFirstUnsaved(options, ticketKey),
+            CheckOldFolder = (raft, level) =>
+            {
+                ExpectOwnFolder(options, raft);
+                ExpectFormatLevel(options, level);
+            },
+        };
         return DataFolder.Open(options.DataDir, GenesisOf(options), znodes, log);
+    }
+
+    /// <exception cref="OptionException">The data folder is that of another server.</exception>
+    public static void ExpectOwnFolder(SiloOptions options, RaftRow? raft)
+    {
+        if (raft is not { HasJoined: true })
+            return;
+        string owner = $"{Path.GetFullPath(options.DataDir)} is the data folder of server {raft.Server}";
+        if (options[KnownOptions.Ensemble] is null)
+        {
+            throw new OptionException(
+                $"{owner} of an ensemble. Set --ensemble and --server-id, or take it out with 'coordination ensemble recover'");
+        }
+        if (int.TryParse(options[KnownOptions.ServerId], out int server) && server != raft.Server)
+            throw new OptionException($"{owner}, not of server {server}");
+    }
+
+    /// <exception cref="OptionException">The options forbid the format level of the log.</exception>
+    public static void ExpectFormatLevel(SiloOptions options, int level)
+    {
+        if (options[KnownOptions.FormatLevel] is var maxLevel && level > maxLevel)
+            throw new OptionException($"the log has format level {level}, which is above --format-level {maxLevel}");
     }
 
     /// <exception cref="OptionException">The data folder is that of <c>migrate follow</c>.</exception>

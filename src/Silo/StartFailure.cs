@@ -15,7 +15,7 @@ internal static class StartFailure
     private static string TextOf(Exception failure) => failure switch
     {
         LogCorruptException when DiskDamage.IsReadError(failure) => $"{failure.Message}; the data may be intact: check the disk",
-        LogCorruptException => $"{failure.Message}; the data was not changed: restore it from a backup. "
+        LogCorruptException => $"{failure.Message}; the data was not changed. If it cannot be repaired, restore a backup. "
             + "'coordination backup FILE --data-dir DIR --accept-loss' saves what is intact in a folder",
         OptionException or DataFolderException or DatabaseException or LogUnavailableException or LogHistoryChangedException
             or SiloIsolatedException or UnsupportedSiloException or IOException or UnauthorizedAccessException

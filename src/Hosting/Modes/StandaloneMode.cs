@@ -27,12 +27,7 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
         var folder = SiloStore.OpenFolder(Options, Setup.Report);
         return await SiloStore.PrepareAsync(folder, () =>
         {
-            if (folder.SegmentLog.ReadRaft() is { HasJoined: true } raft)
-            {
-                throw new OptionException(
-                    $"{folder.Path} is the data folder of server {raft.Server} of an ensemble. Set --ensemble and --server-id, "
-                    + "or take it out with 'coordination ensemble recover'");
-            }
+            SiloStore.ExpectOwnFolder(Options, folder.SegmentLog.ReadRaft());
             folder.SegmentLog.RevokeFounding();
             return SiloStore.BeginAtAsync(folder, Options.FirstZxid, cancellationToken);
         });

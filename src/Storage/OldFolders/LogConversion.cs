@@ -42,18 +42,19 @@ internal sealed class LogConversion
         using (var log = new OldLog(path))
         {
             log.CheckAsStart();
-            conversion = new LogConversion(folder, log, usesCheckpoint ? CheckCheckpoint(folder, log) : 0, options);
+            conversion = new LogConversion(folder, log, usesCheckpoint ? CheckCheckpoint(folder, log, options) : 0, options);
             conversion.Copy();
         }
         IncomingFiles.Accept(folder, conversion._copy);
         IncomingFiles.Complete(folder);
     }
 
-    private static long CheckCheckpoint(string folder, OldLog log)
+    private static long CheckCheckpoint(string folder, OldLog log, LogOptions options)
     {
         string path = Path.Combine(folder, CheckpointFile.Name);
         var (state, incarnation, _) = CheckpointFile.ReadState(path);
         FolderChecks.CheckMatch(log, path, incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
+        options.CheckOldFolder(log.ReadRaft(), state.FormatLevel);
         return state.Position;
     }
 

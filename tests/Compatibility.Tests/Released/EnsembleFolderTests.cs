@@ -68,7 +68,24 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     public sealed class EighthRelease() : WithMemberFile("e62092d6", level: 7);
 
-    public sealed class NinthRelease() : WithMemberFile("2a6ad46c", level: 7);
+    public sealed class NinthRelease() : WithMemberFile("2a6ad46c", level: 7)
+    {
+        [SiloTheory]
+        [InlineData("", "is the data folder of server 1 of an ensemble")]
+        [InlineData($"--ensemble {Servers} --server-id 2", "is the data folder of server 1, not of server 2")]
+        [InlineData($"--ensemble {Servers} --server-id 1 --format-level 6", "which is above --format-level 6")]
+        public async Task Rejected_start_leaves_the_log_to_the_earlier_version(string arguments, string cause)
+        {
+            var options = OptionsOf(1) with { Arguments = arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries) };
+            await using var silo = SiloProcess.Launch(options);
+
+            Assert.NotEqual(0, await silo.WaitForExitAsync(Wait.Timeout));
+
+            Assert.Contains(cause, silo.Output);
+            Assert.DoesNotContain("converting", silo.Output);
+            Assert.Empty(Directory.GetDirectories(_folders.Combine("data1"), "segments-*"));
+        }
+    }
 
     /// <summary>These folders have format level 6 or higher, and the file <c>member</c>.</summary>
     public abstract class WithMemberFile(string release, int level) : EnsembleFolderTests(release)
