@@ -35,6 +35,14 @@ internal static class EnsembleChecks
     /// <summary>Gives a server another version and an empty folder, as in the rollback of docs/operate/upgrading.md.</summary>
     public static async Task ReplaceFolderAsync(this EnsembleCluster ensemble, int index, SiloVersion version)
     {
+        await ensemble.BeginReplacementAsync(index, version);
+        await ensemble.HealthyRolesAsync((index + 1) % ensemble.Silos.Count);
+        await ensemble.Silos[index].WaitUntilStartedAsync();
+    }
+
+    /// <summary>Like <see cref="ReplaceFolderAsync"/>, but does not wait until the server has received the data.</summary>
+    public static async Task BeginReplacementAsync(this EnsembleCluster ensemble, int index, SiloVersion version)
+    {
         var silo = ensemble.Silos[index];
         int other = (index + 1) % ensemble.Silos.Count;
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
@@ -43,8 +51,6 @@ internal static class EnsembleChecks
         silo.LaunchAgain();
         await silo.ExpectOutputAsync("had another data folder");
         await ensemble.OperateAsync(other, 0, "replace", $"{index + 1}");
-        await ensemble.HealthyRolesAsync(other);
-        await silo.WaitUntilStartedAsync();
     }
 
     /// <summary>Waits until the status has no problems, and returns the roles by server id.</summary>

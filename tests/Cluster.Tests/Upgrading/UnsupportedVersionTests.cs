@@ -1,3 +1,4 @@
+using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 
 namespace Coordination.Cluster.Tests.Upgrading;
@@ -74,7 +75,10 @@ public sealed class UnsupportedVersionTests(ITestOutputHelper output)
         await using var cluster = await StartAsync(mode, SiloVersion.Current);
         await using var client = await cluster.ConnectAsync(0);
 
-        await LaunchAsync(cluster.Silos[2], old);
+        if (cluster is EnsembleCluster ensemble)
+            await ensemble.BeginReplacementAsync(2, old);
+        else
+            await LaunchAsync(cluster.Silos[2], old);
 
         foreach (var silo in cluster.Silos.Take(2))
             await Wait.UntilAsync(() => silo.Output.Contains(Advice), s_maxWait, () => silo.Output);
