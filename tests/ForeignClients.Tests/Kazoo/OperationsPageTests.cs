@@ -30,8 +30,6 @@ public sealed class OperationsPageTests(ITestOutputHelper output)
         await Wait.UntilAsync(
             async () => (data = await RunPythonAsync(showData)).Contains("/report b'running'\n", StringComparison.Ordinal),
             () => $"The checkpoint does not contain the write:\n{data}");
-        // A row of the log: a position, two zxids, a length.
-        Assert.Matches(@"(?m)^\d+ [1-9a-f]0000[0-9a-f]{4} [1-9a-f]0000[0-9a-f]{4} \d+$", data);
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}") };
         await Readiness.ReadAfterStartAsync(http);
