@@ -118,9 +118,9 @@ internal sealed class LogConversion
         if (FindFirstUnsaved() is var unsaved && unsaved < intact)
         {
             throw new LogCorruptException(
-                $"{failure.Message}. The log is unchanged, because its conversion would lose the rows from {unsaved} to {intact - 1}, "
-                + "which the continuous backup lacks. The checkpoint has their effects. To give up only their history, start once "
-                + "without --backup-changes");
+                $"{failure.Message}. The log is unchanged, because its conversion would lose the rows from {unsaved} to "
+                + $"{intact - 1}, which the continuous backup lacks. The checkpoint has their effects. To give up only their "
+                + "history, start once with --backup-changes false");
         }
         _options.Report($"warning: skipping the history before row {intact}, which the checkpoint contains: {failure.Message}");
         return intact;
