@@ -1,9 +1,11 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Hosting.Options;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
 using Coordination.Storage.Folders;
+using Coordination.Storage.OldFolders;
 using Coordination.Storage.Segments;
 
 namespace Coordination.Hosting;
@@ -37,29 +39,20 @@ internal static class SiloStore
         var log = new LogOptions
         {
             Report = report,
-            FindFirstUnsaved = ticketKey => FindFirstUnsaved(options, ticketKey),
-            CheckOldFolder = (raft, level) =>
-            {
-                ExpectOwnFolder(options, raft);
-                ExpectFormatLevel(options, level);
-            },
+            FindChanges = ticketKey => FindChanges(options, ticketKey),
+            CheckOldFolder = (old, checkpoint) => CheckOldFolder(options, old, checkpoint),
         };
         return DataFolder.Open(options.DataDir, GenesisOf(options), znodes, log);
     }
 
-    /// <exception cref="OptionException">The data folder is that of another server.</exception>
-    public static void ExpectOwnFolder(SiloOptions options, RaftRow? raft)
+    /// <exception cref="OptionException">The data folder is that of a server of an ensemble.</exception>
+    public static void ExpectStandaloneFolder(SiloOptions options, RaftRow? raft)
     {
         if (raft is not { HasJoined: true })
             return;
-        string owner = $"{Path.GetFullPath(options.DataDir)} is the data folder of server {raft.Server}";
-        if (options[KnownOptions.Ensemble] is null)
-        {
-            throw new OptionException(
-                $"{owner} of an ensemble. Set --ensemble and --server-id, or take it out with 'coordination ensemble recover'");
-        }
-        if (int.TryParse(options[KnownOptions.ServerId], out int server) && server != raft.Server)
-            throw new OptionException($"{owner}, not of server {server}");
+        throw new OptionException(
+            $"{Path.GetFullPath(options.DataDir)} is the data folder of server {raft.Server} of an ensemble. "
+            + "Set --ensemble and --server-id, or take it out with 'coordination ensemble recover'");
     }
 
     /// <exception cref="OptionException">The options forbid the format level of the log.</exception>
@@ -82,8 +75,8 @@ internal static class SiloStore
     /// <exception cref="OptionException">The log ends before the zxid.</exception>
     public static async Task CheckFirstZxidAsync(IDataStore store, long zxid, CancellationToken cancellationToken)
     {
-        if (zxid != 0 && (await store.Log.ReadTailAsync(cancellationToken)).LastZxid is var last && last < zxid)
-            throw new OptionException($"--first-zxid needs a new server, but {store.Description} has data up to zxid 0x{last:x}");
+        if (zxid != 0)
+            ExpectFirstZxid(zxid, await store.Log.ReadTailAsync(cancellationToken), store.Description);
     }
 
     public static CheckpointState GenesisOf(SiloOptions options) =>
@@ -107,12 +100,37 @@ internal static class SiloStore
         await CheckFirstZxidAsync(store, zxid, cancellationToken);
     }
 
-    private static long FindFirstUnsaved(SiloOptions options, byte[] ticketKey)
+    private static void ExpectFirstZxid(long zxid, LogTail tail, string store)
+    {
+        if (tail.LastZxid < zxid)
+            throw new OptionException($"--first-zxid needs a new server, but {store} has data up to zxid 0x{tail.LastZxid:x}");
+    }
+
+    // The later checks of a start, as far as the folder alone decides them.
+    private static void CheckOldFolder(SiloOptions options, OldLog log, CheckpointState checkpoint)
+    {
+        string path = Path.GetFullPath(options.DataDir);
+        if (options[KnownOptions.Ensemble] is null)
+        {
+            ExpectStandaloneFolder(options, log.ReadRaft());
+            if (log.ReadTail() is { Position: > 0 } tail)
+                ExpectFirstZxid(options.FirstZxid, tail, path);
+        }
+        else if (int.TryParse(options[KnownOptions.ServerId], out int server))
+        {
+            log.ReadRaft()?.ExpectServer(server, path);
+        }
+
+        if (options[KnownOptions.FormatLevel] < LogFormat.MaxLevel)
+            ExpectFormatLevel(options, log.ReadFormatLevel(checkpoint));
+    }
+
+    private static ChangeFolder? FindChanges(SiloOptions options, byte[] ticketKey)
     {
         if (options[KnownOptions.BackupDir] is not { } path || options[KnownOptions.BackupChanges] is null)
-            return long.MaxValue;
+            return null;
         string? standaloneFolder = options[KnownOptions.Ensemble] is null ? Path.GetFullPath(options.DataDir) : null;
         var backups = BackupFolder.Of(path, options.Cluster, ticketKey, standaloneFolder, dataFolders: []);
-        return new ChangeFolder(backups, hasProgram: options[KnownOptions.BackupProgram] is not null).FindFirstUnsaved();
+        return new ChangeFolder(backups, hasProgram: options[KnownOptions.BackupProgram] is not null);
     }
 }

@@ -85,7 +85,7 @@ public sealed class DataFolderTests : IDisposable
     {
         Directory.CreateDirectory(Folder);
         File.WriteAllText(Path.Combine(Folder, name), new string('x', 5000));
-        ExpectRejectedUnchanged("is not a SQLite file");
+        ExpectRejectedUnchanged("its header is missing or damaged");
 
         using (Foreign(Path.Combine(_temp.Path, "foreign.db")))
         {
@@ -94,7 +94,7 @@ public sealed class DataFolderTests : IDisposable
         ExpectRejectedUnchanged("belongs to another program");
 
         File.WriteAllBytes(Path.Combine(Folder, name), []);
-        ExpectRejectedUnchanged("is not a SQLite file");
+        ExpectRejectedUnchanged("its header is missing or damaged");
     }
 
     [Theory]

@@ -27,7 +27,7 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
         var folder = SiloStore.OpenFolder(Options, Setup.Report);
         return await SiloStore.PrepareAsync(folder, () =>
         {
-            SiloStore.ExpectOwnFolder(Options, folder.SegmentLog.ReadRaft());
+            SiloStore.ExpectStandaloneFolder(Options, folder.SegmentLog.ReadRaft());
             folder.SegmentLog.RevokeFounding();
             return SiloStore.BeginAtAsync(folder, Options.FirstZxid, cancellationToken);
         });

@@ -18,4 +18,11 @@ internal sealed record RaftRow(int Server, long Folder)
 
     /// <summary>Whether other members may rely on this folder, so that it must not be used without them.</summary>
     public bool HasJoined => Term > 0;
+
+    /// <exception cref="DataFolderException">The folder belongs to another server.</exception>
+    public void ExpectServer(int server, string path)
+    {
+        if (HasJoined && Server != server)
+            throw new DataFolderException($"{path} is the data folder of server {Server}, not of server {server}");
+    }
 }

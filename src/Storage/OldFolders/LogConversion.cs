@@ -1,5 +1,7 @@
+using Coordination.Storage.Backups.Changes;
 using Coordination.Storage.Disks;
 using Coordination.Storage.Folders;
+using Coordination.Storage.Reading;
 using Coordination.Storage.Segments;
 using Coordination.Storage.Sqlite;
 
@@ -18,6 +20,8 @@ internal sealed class LogConversion
     private readonly LogTail _tail;
     // The last row that the checkpoint contains; 0 if the checkpoint is unknown, so that all rows are needed.
     private readonly long _checkpoint;
+    // The first row after those that are trimmed, or skipped because of damage.
+    private long _firstIntact;
 
     private LogConversion(string folder, OldLog log, long checkpoint, LogOptions options)
     {
@@ -25,6 +29,7 @@ internal sealed class LogConversion
         _copy = Path.Combine(folder, $"{IncomingFiles.TemporaryPrefix}conversion");
         _file = LogFile.New(log.Incarnation, log.ReadTicketKey());
         _tail = log.ReadTail();
+        _firstIntact = log.ReadLastTrimmed().Position + 1;
     }
 
     /// <summary>Converts the log of a locked folder, if it has an old format.</summary>
@@ -54,13 +59,13 @@ internal sealed class LogConversion
         string path = Path.Combine(folder, CheckpointFile.Name);
         var (state, incarnation, _) = CheckpointFile.ReadState(path);
         FolderChecks.CheckMatch(log, path, incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
-        options.CheckOldFolder(log.ReadRaft(), state.FormatLevel);
+        options.CheckOldFolder(log, state);
         return state.Position;
     }
 
     private void Copy()
     {
-        long oldest = _log.ReadLastTrimmed().Position + 1;
+        long oldest = _firstIntact;
         // The old log has no segments, so any that exist are left from an interrupted attempt.
         SegmentFolder.DeleteAll(_folder);
         DeleteCopy();
@@ -68,8 +73,7 @@ internal sealed class LogConversion
 
         var space = DiskSpace.Measure(_folder);
         long room = space.IsKnown ? space.Available - space.Margin : long.MaxValue;
-        long intact = oldest;
-        var copy = new LogCopy(_log, FindFirstThatFits(room, oldest));
+        var copy = new LogCopy(_log, FindFirstThatFits(room));
         // Each failure lowers the room or raises the first intact row, so the attempts end.
         while (TryWrite(copy) is { } failure)
         {
@@ -77,18 +81,18 @@ internal sealed class LogConversion
             if (FullVolume.IsCauseOf(failure))
                 room = copy.CopiedBytes / 2;
             else
-                intact = SkipDamage(copy.Next, failure);
-            copy = new LogCopy(_log, Math.Max(intact, FindFirstThatFits(room, oldest)));
+                SkipDamage(copy.Next, failure);
+            copy = new LogCopy(_log, Math.Max(_firstIntact, FindFirstThatFits(room)));
         }
 
         long first = copy.First;
         if (first > oldest)
             FlushCheckpoint();
-        if (first > intact)
+        if (first > _firstIntact)
         {
             _options.Report(
                 $"warning: the disk has no room for a copy of the whole log, so its history now begins with row {first} instead of "
-                + $"{intact}. History and undo reach no further back, and restore --log needs a later backup");
+                + $"{_firstIntact}. History and undo reach no further back, and restore --log needs a later backup");
         }
     }
 
@@ -112,18 +116,36 @@ internal sealed class LogConversion
     }
 
     // A log has no gaps, so it also loses the intact rows before a damaged one.
-    private long SkipDamage(long damaged, Exception failure)
+    private void SkipDamage(long damaged, Exception failure)
     {
         long intact = FindIntactHistory(damaged);
-        if (FindFirstUnsaved() is var unsaved && unsaved < intact)
-        {
-            throw new LogCorruptException(
-                $"{failure.Message}. The log is unchanged, because its conversion would lose the rows from {unsaved} to "
-                + $"{intact - 1}, which the continuous backup lacks. The checkpoint has their effects. To give up only their "
-                + "history, start once with --backup-changes false");
-        }
+        SaveUnsavedRows(before: intact);
+        _firstIntact = intact;
         _options.Report($"warning: skipping the history before row {intact}, which the checkpoint contains: {failure.Message}");
-        return intact;
+    }
+
+    // The chain of a continuous backup gets its rows up to the damage. The silo then begins a new chain with a full backup.
+    private void SaveUnsavedRows(long before)
+    {
+        if (FindEndOfBackup() is not var (changes, end) || end.To + 1 >= before)
+            return;
+        if (TryReadTailAt(end.To) is not { } saved || (uint)saved.Checksum != end.Checksum)
+            return;
+        var rows = _log.ReadIntact(saved, CancellationToken.None).TakeWhile(row => row.Position < before);
+        if (rows.Any())
+            changes.Write(end.Chain, end.Time, saved, rows);
+    }
+
+    private LogTail? TryReadTailAt(long position)
+    {
+        try
+        {
+            return _log.ReadTailAt(position);
+        }
+        catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+        {
+            return null;
+        }
     }
 
     private bool CanSkip(long position) => position <= _checkpoint && position < _tail.Position;
@@ -153,11 +175,11 @@ internal sealed class LogConversion
         }
     }
 
-    private long FindFirstThatFits(long room, long oldest)
+    private long FindFirstThatFits(long room)
     {
         // A copy is hardly larger than the old files, so a large disk needs no count of the rows.
         if (2 * new DirectoryInfo(_folder).EnumerateFiles($"{LogFile.Name}*").Sum(static file => file.Length) < room)
-            return oldest;
+            return _firstIntact;
         long first = _tail.Position + 1;
         try
         {
@@ -174,16 +196,20 @@ internal sealed class LogConversion
             // The copy meets the damage too, and decides about it.
             return Math.Min(first, FindFirstNeeded());
         }
-        return oldest;
+        return _firstIntact;
     }
 
-    private long FindFirstNeeded() => Math.Max(_log.ReadLastTrimmed().Position + 1, Math.Min(_checkpoint, FindFirstUnsaved()));
-
-    private long FindFirstUnsaved()
+    private long FindFirstNeeded()
     {
-        long unsaved = _options.FindFirstUnsaved(_file.TicketKey);
-        // A backup that lacks trimmed rows cannot be continued from this log in any case.
-        return unsaved > _log.ReadLastTrimmed().Position ? unsaved : long.MaxValue;
+        long firstUnsaved = FindEndOfBackup() is var (_, end) ? end.To + 1 : long.MaxValue;
+        return Math.Max(_firstIntact, Math.Min(_checkpoint, firstUnsaved));
+    }
+
+    // Returns null if no continuous backup can be continued from the intact rows.
+    private (ChangeFolder Changes, ChainLink End)? FindEndOfBackup()
+    {
+        var changes = _options.FindChanges(_file.TicketKey);
+        return changes?.FindLastLink() is { } end && end.To + 1 >= _firstIntact ? (changes, end) : null;
     }
 
     private LogUnavailableException NoRoom(LogCopy copy, Exception failure)

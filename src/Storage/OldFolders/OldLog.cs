@@ -1,3 +1,5 @@
+using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Storage.Folders;
 using Coordination.Storage.Reading;
 using Coordination.Storage.Sqlite;
@@ -71,6 +73,24 @@ internal sealed class OldLog : IStoredLog
             long position = lengths.Number(0);
             yield return (position, lengths.Number(1) > 0 ? lengths.Number(1) : _values.Find(position)?.Length ?? 0);
         }
+    }
+
+    /// <summary>Reads the format level after the committed rows that follow a checkpoint.</summary>
+    public int ReadFormatLevel(CheckpointState checkpoint)
+    {
+        int level = checkpoint.FormatLevel;
+        var start = new LogTail(checkpoint.Position, checkpoint.Zxid, checkpoint.Checksum);
+        long commit = ReadRaft() is { HasJoined: true } raft ? raft.Commit : long.MaxValue;
+        foreach (var row in Read(start, commit, CancellationToken.None))
+        {
+            var entries = new BatchReader(row.Body);
+            while (entries.TryRead(out var entry))
+            {
+                if (entry.Change.Kind == EntryKind.FormatLevel)
+                    level = Math.Max(level, entry.Change.Number);
+            }
+        }
+        return level;
     }
 
     public void CheckPrefix(LogTail prefix)

@@ -29,29 +29,6 @@ internal sealed class FolderVerification
         return verification;
     }
 
-    /// <summary>Reads the rows after a prefix, up to the first one that is damaged or missing.</summary>
-    public IEnumerable<LogRow> ReadIntact(LogTail after, CancellationToken cancellationToken)
-    {
-        using var rows = _log.ReadUnchecked(after).GetEnumerator();
-        while (HasIntactRow(rows))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            yield return rows.Current;
-        }
-    }
-
-    private static bool HasIntactRow(IEnumerator<LogRow> rows)
-    {
-        try
-        {
-            return rows.MoveNext();
-        }
-        catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
-        {
-            return false;
-        }
-    }
-
     private void Verify(string folder, RaftRow? raft, CancellationToken cancellationToken)
     {
         Check(_log.CheckAsStart);
@@ -60,7 +37,7 @@ internal sealed class FolderVerification
             Check(() => CheckMember(folder, raft));
         var start = CheckCheckpoint(IncomingFiles.Find(folder, CheckpointFile.Name)) ?? _trimmed;
         if (Damage is not null)
-            End = EndOf(ReadIntact(start, cancellationToken), start);
+            End = EndOf(_log.ReadIntact(start, cancellationToken), start);
     }
 
     private static LogTail EndOf(IEnumerable<LogRow> rows, LogTail start) => rows.Aggregate(start, static (_, row) => row.AsTail());

@@ -84,9 +84,9 @@ internal sealed class StoredFolder : ILogSource, IDisposable
         if (Damage is null)
             return _log.Read(after, _verification?.End.Position ?? ReadCommit() ?? long.MaxValue, cancellationToken);
         // The prefix of another history has no intact successor either, and must be an error.
-        if (after.Checksum != ReadTail().Checksum && !_verification!.ReadIntact(after, cancellationToken).Any())
+        if (after.Checksum != ReadTail().Checksum && !_log.ReadIntact(after, cancellationToken).Any())
             _log.CheckPrefix(after);
-        return _verification!.ReadIntact(after, cancellationToken);
+        return _log.ReadIntact(after, cancellationToken);
     }
 
     public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => ValueTask.FromResult(ReadTail());

@@ -1,4 +1,6 @@
-using Coordination.Storage.Folders;
+using Coordination.Engine.Checkpoint;
+using Coordination.Storage.Backups.Changes;
+using Coordination.Storage.OldFolders;
 
 namespace Coordination.Storage.Segments;
 
@@ -17,11 +19,11 @@ internal sealed record LogOptions
     /// <summary>Receives a line for the operator about the conversion of an old folder.</summary>
     public Action<string> Report { get; init; } = static _ => { };
 
-    /// <summary>Throws if the silo would reject an old folder with this state of an ensemble, and this format level of its
-    /// checkpoint. It runs before the conversion, after which the earlier version could no longer open the folder.</summary>
-    public Action<RaftRow?, int> CheckOldFolder { get; init; } = static (_, _) => { };
+    /// <summary>Throws if the silo would reject an old folder with this log and this checkpoint. It runs before the conversion,
+    /// after which the earlier version could no longer open the folder.</summary>
+    public Action<OldLog, CheckpointState> CheckOldFolder { get; init; } = static (_, _) => { };
 
-    /// <summary>Finds the first row that a continuous backup lacks, from the ticket key of the service. The conversion of an old
-    /// folder keeps the rows from there on.</summary>
-    public Func<byte[], long> FindFirstUnsaved { get; init; } = static _ => long.MaxValue;
+    /// <summary>Finds the continuous backup of the service with a ticket key; null if there is none. The conversion of an old
+    /// folder keeps the rows that this backup lacks.</summary>
+    public Func<byte[], ChangeFolder?> FindChanges { get; init; } = static _ => null;
 }

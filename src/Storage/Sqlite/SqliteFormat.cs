@@ -107,7 +107,7 @@ internal sealed class SqliteFormat
             };
         }
         if (length < HeaderSize || !header.StartsWith(Signature))
-            throw new DataFolderException($"{path} is not {Purpose}: it is not a SQLite file") { MayBeDamage = true };
+            throw new DataFolderException($"{path} is not {Purpose}: its header is missing or damaged") { MayBeDamage = true };
         int version = BinaryPrimitives.ReadInt32BigEndian(header[UserVersionOffset..]);
         CheckVersion(path, BinaryPrimitives.ReadInt32BigEndian(header[ApplicationIdOffset..]), version);
         CheckLength(path, header, fileLength);

@@ -41,5 +41,17 @@ public sealed class DataFolderTests() : ReleasedDataTests("folder.json.gz")
         Assert.Equal(before, await ReadAllAsync(files));
     }
 
+    [Trait("Length", "long")]
+    [Fact]
+    public async Task Start_that_rejects_the_first_zxid_leaves_the_log_to_the_earlier_version()
+    {
+        await using var silo = SiloProcess.Launch(Options with { Arguments = ["--first-zxid", "0x1000000000000000"] });
+
+        Assert.NotEqual(0, await silo.WaitForExitAsync(MaxStart));
+
+        Assert.Contains("--first-zxid needs a new server", silo.Output);
+        Assert.Empty(Directory.GetDirectories(_folder.Path, "segments-*"));
+    }
+
     private static Task<byte[][]> ReadAllAsync(string[] files) => Task.WhenAll(files.Select(file => File.ReadAllBytesAsync(file)));
 }

@@ -16,7 +16,6 @@ public sealed class ConversionTests : IDisposable
     private readonly LogRow[] _rows =
         LogRows.Chain(default, [.. Enumerable.Range(1, 30).Select(static i => $"<row {i}>".PadRight(999))]);
     private readonly List<string> _reports = [];
-    private long _firstUnsaved = long.MaxValue;
 
     public ConversionTests() => OldFolder.Create(_folder.Path, _rows, Checkpoint, s_raft);
 
@@ -78,21 +77,6 @@ public sealed class ConversionTests : IDisposable
         ExpectDamage(cause);
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(8)]
-    [InlineData(11)]
-    public async Task Damaged_history_that_a_continuous_backup_lacks_is_not_skipped(int firstUnsaved)
-    {
-        LogRows.ExecuteOnFile(LogPath, "UPDATE log SET body = x'00' WHERE position IN (4, 11)");
-        _firstUnsaved = firstUnsaved;
-        ExpectDamage($"would lose the rows from {firstUnsaved} to 11, which the continuous backup lacks");
-
-        _firstUnsaved = 12;
-        await using var folder = Open();
-        Assert.Equal(12, await folder.Log.ReadFirstPositionAsync(default));
-    }
-
     [Fact]
     public void Missing_value_file_fails_the_start_and_changes_nothing()
     {
@@ -128,9 +112,8 @@ public sealed class ConversionTests : IDisposable
         Assert.Equal(_rows.Describe(), (await folder.Log.ReadAllAsync()).Describe());
     }
 
-    private DataFolder Open() => DataFolder.Open(
-        _folder.Path, Genesis.State, Genesis.Znodes(),
-        TestLog.SmallSegments with { Report = _reports.Add, FindFirstUnsaved = _ => _firstUnsaved });
+    private DataFolder Open() =>
+        DataFolder.Open(_folder.Path, Genesis.State, Genesis.Znodes(), TestLog.SmallSegments with { Report = _reports.Add });
 
     private void DamageWal(ReadOnlySpan<byte> bytes) =>
         DataFiles.Write($"{LogPath}-wal", DataFiles.Read($"{LogPath}-wal").AsSpan().IndexOf(bytes), "?"u8);

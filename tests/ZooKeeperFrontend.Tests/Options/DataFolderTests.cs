@@ -105,7 +105,7 @@ public sealed class DataFolderTests
         await File.WriteAllBytesAsync(directory.Combine(file), content);
         string line = await ExpectRejectionWithoutChangeAsync(directory.Path);
         Assert.Contains(directory.Combine(file), line);
-        Assert.Contains(from == 0 ? "not a SQLite file" : "damaged", line);
+        Assert.Contains(from == 0 ? "its header is missing or damaged" : "damaged", line);
     }
 
     [SiloFact(Timeout = 180_000)]

@@ -33,12 +33,12 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
         return [.. paths.Distinct().Select(path => Parse(path, files)).OfType<ChainLink>().OrderBy(static link => link.From)];
     }
 
-    /// <summary>Finds the row with which the latest chain continues; <see cref="long.MaxValue"/> if there is no chain.</summary>
-    public long FindFirstUnsaved()
+    /// <summary>Finds the link after which the latest chain continues; null if there is no chain.</summary>
+    public ChainLink? FindLastLink()
     {
         var links = List().FindAll(static link => !link.IsLost);
         uint? chain = links.MaxBy(static link => link.Time)?.Chain;
-        return links.Where(link => link.Chain == chain).Max(static link => (long?)link.To + 1) ?? long.MaxValue;
+        return links.Where(link => link.Chain == chain).MaxBy(static link => link.To);
     }
 
     /// <summary>Writes a change file, which gets its name when it is complete and durable.</summary>
