@@ -15,6 +15,14 @@ internal readonly record struct LogRow(
     /// large object heap, and the last request of a row ends beyond this length.</summary>
     public const int FullBodyLength = 64 << 10;
 
+    /// <summary>Copies bytes into an array that is not cleared first, which saves a pass over a large body.</summary>
+    public static byte[] CopyBody(ReadOnlySpan<byte> body)
+    {
+        byte[] copy = GC.AllocateUninitializedArray<byte>(body.Length);
+        body.CopyTo(copy);
+        return copy;
+    }
+
     /// <summary>The tail of a log that ends with this row.</summary>
     public LogTail AsTail() => new(Position, LastZxid, Checksum);
 }

@@ -183,7 +183,7 @@ internal static class MessageCodec
             Kind.CommandRequest => new CommandRequest(header, body.ReadLong(), EnsembleJson.Decode<Command>(body.ReadUtf8())),
             Kind.CommandResponse => new CommandResponse(
                 header, body.ReadLong(), EnsembleJson.Decode<CommandResult>(body.ReadUtf8())),
-            Kind.Forward => new ForwardRequest(header, body.ReadBuffer(out _).ToArray()),
+            Kind.Forward => new ForwardRequest(header, LogRow.CopyBody(body.ReadBuffer(out _))),
             Kind.FlushReport => new FlushReport(header, ReadId(ref body)),
             _ => throw new MalformedRecordException($"unknown type of message {(byte)kind}"),
         };
@@ -213,7 +213,7 @@ internal static class MessageCodec
         long firstZxid = body.ReadLong();
         long lastZxid = body.ReadLong();
         var checksum = ReadChecksum(ref body);
-        var row = previous.Next(firstZxid, lastZxid, body.ReadBuffer(out _).ToArray());
+        var row = previous.Next(firstZxid, lastZxid, LogRow.CopyBody(body.ReadBuffer(out _)));
         return row.Checksum == checksum
             ? row
             : throw new MalformedRecordException($"row {row.Position} does not match its checksum");

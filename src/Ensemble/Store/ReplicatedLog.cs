@@ -84,7 +84,7 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
         LogAppends.Check(rows, expected);
         var row = rows.Single();
         // The caller reuses the body, but other members may need the row later.
-        var entry = new RowEntry(row with { Body = row.Body.ToArray() });
+        var entry = new RowEntry(row with { Body = LogRow.CopyBody(row.Body.Span) });
         gate.Notices.Appending(row);
         return new(Call(member => member.AppendAsync(entry, expected)).GetAwaiter().GetResult());
     }
