@@ -20,12 +20,16 @@ internal sealed record Recording(List<DiskCall> Before, List<DiskCall> Calls)
     public ScriptStep StepAt(int index) =>
         ScriptStep.Of(Calls[Calls.FindLastIndex(index, static call => call.Kind == CallKind.Note)]);
 
-    /// <summary>Whether a flush is that of a frame, and not that of the zeros in a spare.</summary>
+    /// <summary>Whether a flush is the first one of a frame, and not that of the zeros in a spare.</summary>
     public bool FlushesFrame(int index)
     {
         var flush = Calls[index];
-        var previous = Calls[..index].FindLast(call => call.Path == flush.Path);
-        return IsOfSegment(flush) && previous is { Kind: CallKind.Write } && !WritesZeros(previous);
+        var earlier = Calls[..index].FindAll(call => call.Path == flush.Path);
+        if (!IsOfSegment(flush) || earlier is not [.., { Kind: CallKind.Write } write] || WritesZeros(write))
+            return false;
+        // A start writes the last frame again, although that can be durable already.
+        return !earlier.SkipWhile(call => call.Kind != CallKind.Write || call.Offset != write.Offset || WritesZeros(call))
+            .Any(static call => call.Kind == CallKind.Flush);
     }
 
     /// <summary>Whether a flush is the only one that makes the name of a segment durable before its first frame.</summary>
