@@ -34,6 +34,7 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
             receiver.Begin(state);
             await LoadSessionsAsync(connection, receiver, cancellationToken);
             await LoadCountersAsync(connection, receiver, cancellationToken);
+            await ExpectSystemZnodesAsync(connection, cancellationToken);
             foreach (var table in ZnodeTable.All)
                 await LoadZnodesAsync(connection, table, receiver, cancellationToken);
             return state;
@@ -87,6 +88,8 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     // A load reads whole tables, and its receiver can be slow: that of a backup waits for its client.
+    // A table that is rewritten after a snapshot was taken looks empty in that snapshot. None of these statements takes one, so the
+    // locks precede it.
     private static async Task PrepareLoadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         await using var batch = new NpgsqlBatch(connection)
@@ -96,9 +99,22 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
                 new NpgsqlBatchCommand("SET LOCAL enable_seqscan = on"),
                 new NpgsqlBatchCommand("SET LOCAL tcp_user_timeout = 0"),
                 new NpgsqlBatchCommand("SET LOCAL idle_in_transaction_session_timeout = 0"),
+                new NpgsqlBatchCommand(
+                    $"""
+                    LOCK TABLE checkpoint_state, session, session_answers, counter, binary_counter,
+                      {string.Join(", ", ZnodeTable.All.Select(static table => table.Name))} IN ACCESS SHARE MODE
+                    """),
             },
         };
         await batch.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    // No client can delete them, so a table without them has lost rows.
+    private static async Task ExpectSystemZnodesAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await using var command = new NpgsqlCommand("SELECT count(*) FROM znode WHERE path IN ('/', '/zookeeper')", connection);
+        if (await command.ExecuteScalarAsync(cancellationToken) is not 2L)
+            throw new LogCorruptException("the table znode has lost rows: it lacks the znode / or /zookeeper");
     }
 
     private static async ValueTask<CheckpointState> ReadStateAsync(
