@@ -40,7 +40,7 @@ internal sealed class ServingChecks(
         {
             yield return Finding.Critical(
                 Causes.LogNotWritable, $"{address} cannot write the log, so writes fail.", "The last append has failed.",
-                "Free space on the disk; the silo then continues by itself.");
+                "Free space on the disk, unless a file of the data folder was deleted. The silo then continues by itself.");
         }
         if (FindMemory(state, address) is { } finding)
             yield return finding;

@@ -2,30 +2,29 @@ using Coordination.Hosting.Diagnosing;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
 using Coordination.Storage;
-using Coordination.Storage.Sqlite;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Monitoring;
 
 /// <summary>Reports a deleted log or checkpoint. The silo continues with the open file, whose content is lost when it
-/// stops.</summary>
+/// stops. So a standalone silo, which has the only copy, rejects further writes.</summary>
 internal sealed partial class DeletedFileMonitor(IDataStore store, BackgroundTasks tasks, ILogger<DeletedFileMonitor> logger)
     : IChecks
 {
+    private const string Remedy =
+        "Do not restart the silo yet. Stop the job that has deleted the file, and save the data with 'coordination backup FILE', "
+        + "as the silo's user or as a superuser. Then restore it into a new folder, or replace this server if the others of its "
+        + "ensemble have their files.";
+
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
     private volatile string[] _deleted = [];
 
     public IEnumerable<Finding> Find(string address) => _deleted.Select(path => Finding.Critical(
         Causes.Damaged, $"The file {Path.GetFileName(path)} of {address} was deleted, so its data is lost when the silo stops.",
-        $"{path} does not exist.", RemedyFor(path)));
+        $"{path} does not exist.", Remedy));
 
     public void Start(SiloTasks silo) => silo.Run(RunAsync);
-
-    // A backup opens the checkpoint by its name.
-    private static string RemedyFor(string path) =>
-        "Do not restart the silo yet. Stop the job that has deleted the file, and save the data with 'coordination "
-        + (Path.GetFileName(path) == CheckpointFile.Name ? "export / FILE" : "backup FILE")
-        + "'. Then load it into a new folder, or replace this server if the others of its ensemble have their files.";
 
     private static string KindOf(string path) => Path.GetExtension(path) == ".db" ? path : "";
 
@@ -54,8 +53,10 @@ internal sealed partial class DeletedFileMonitor(IDataStore store, BackgroundTas
             string[] missing = [.. store.ListFiles().Where(IsMissing).DistinctBy(KindOf)];
             // A file is also missing for a moment while a repair replaces it.
             string[] deleted = [.. missing.Intersect(missingBefore)];
+            if (store is DataFolder standalone)
+                standalone.SegmentLog.RejectAppends(deleted is [var first, ..] ? $"{first} was deleted" : null);
             foreach (string path in deleted.Except(_deleted))
-                LogDeletedFile(path, RemedyFor(path));
+                LogDeletedFile(path, Remedy);
             _deleted = deleted;
             missingBefore = missing;
         }

@@ -20,6 +20,7 @@ internal sealed class SegmentLog : ILog, IFolderLog
     // Null until TakeOver.
     private volatile LogKeeper? _keeper;
     private volatile bool _isWritable = true;
+    private volatile string? _rejection;
     private volatile bool _isDisposed;
 
     private SegmentLog(string path, LogRecovery recovered, LogOptions options)
@@ -37,7 +38,7 @@ internal sealed class SegmentLog : ILog, IFolderLog
 
     public bool IsShared => false;
 
-    public bool IsWritable => _isWritable;
+    public bool IsWritable => _isWritable && _rejection is null;
 
     /// <inheritdoc cref="LogState.AllowsFounding"/>
     public bool AllowsFounding => _writer.State.AllowsFounding;
@@ -179,6 +180,8 @@ internal sealed class SegmentLog : ILog, IFolderLog
         LogAppends.Check(rows, expected);
         lock (_appendGate)
         {
+            if (_rejection is { } cause)
+                throw new LogUnavailableException(cause);
             var tail = ReadTail();
             if (tail.Position != expected.Position || tail.Checksum != expected.Checksum)
                 return new(Contains(rows[^1]));
@@ -196,6 +199,9 @@ internal sealed class SegmentLog : ILog, IFolderLog
             }
         }
     }
+
+    /// <summary>Lets appends fail with a cause, until a call with null.</summary>
+    public void RejectAppends(string? cause) => _rejection = cause;
 
     public void CheckWritable()
     {

@@ -23,16 +23,15 @@ public sealed class CleanupJobTests
         await Wait.UntilAsync(async () => (await folder.MeasureAsync(default)).CheckpointTime == _longAgo);
     }
 
-    [LinuxFact]
-    public Task Deleted_log_is_reported_and_a_backup_saves_the_data() => DeleteAndSaveAsync("log.db");
-
-    [LinuxFact]
-    public Task Deleted_segment_is_reported_and_a_backup_saves_the_data() => DeleteAndSaveAsync("0000000001.segment");
-
-    private static async Task DeleteAndSaveAsync(string name)
+    [LinuxTheory]
+    [InlineData("log.db", "log.db")]
+    [InlineData("*.segment", "0000000001.segment")]
+    [InlineData("checkpoint.db", "checkpoint.db")]
+    [InlineData("*", "log.db")]
+    public async Task Deleted_file_ends_the_writes_and_a_backup_saves_the_data(string pattern, string name)
     {
         await using var silo = await SiloProcess.StartAsync(Migrate.Silo with { NeedsNewProcess = true });
-        await DeleteAsync(silo, name, remedy: "coordination backup FILE");
+        await DeleteAsync(silo, pattern, name);
 
         using var saved = new TemporaryDirectory();
         await RunAsync(silo, "backup", saved.Combine("backup"), "--digest", "super:secret");
@@ -42,28 +41,18 @@ public sealed class CleanupJobTests
         Assert.Contains("/later", File.ReadAllText(snapshot));
     }
 
-    [LinuxFact]
-    public async Task Deleted_checkpoint_is_reported_and_an_export_saves_the_znodes()
-    {
-        await using var silo = await SiloProcess.StartAsync(Migrate.Silo with { NeedsNewProcess = true });
-        await DeleteAsync(silo, "checkpoint.db", remedy: "coordination export / FILE");
-
-        using var saved = new TemporaryDirectory();
-        await RunAsync(silo, "export", "/", saved.Combine("znodes.json"));
-        Assert.Contains("later", File.ReadAllText(saved.Combine("znodes.json")));
-    }
-
-    private static async Task DeleteAsync(SiloProcess silo, string name, string remedy)
+    private static async Task DeleteAsync(SiloProcess silo, string pattern, string name)
     {
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         Assert.DoesNotContain("was deleted", await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout));
-        File.Delete(Directory.GetFiles(silo.DataDirectory, name, SearchOption.AllDirectories).Single());
+        Array.ForEach(Directory.GetFiles(silo.DataDirectory, pattern, SearchOption.AllDirectories), File.Delete);
         Assert.True((await client.CreateAsync("/later", [])).IsOk);
 
         await silo.ExpectOutputAsync($"{name} was deleted");
-        await silo.ExpectOutputAsync(remedy);
+        await silo.ExpectOutputAsync("coordination backup FILE");
         await Wait.UntilAsync(async () =>
             (await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout)).Contains($"The file {name} of"));
+        Assert.False((await client.CreateAsync("/rejected", [])).IsOk);
     }
 
     private static async Task RunAsync(SiloProcess silo, params string[] arguments)
