@@ -20,7 +20,6 @@ x-silo: &silo
 
 x-environment: &environment
   COORDINATION_ENSEMBLE: 1=silo1-inner:2888,2=silo2-inner:2888,3=silo3-inner:2888
-  # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
   COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-}
   # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
   SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
@@ -44,6 +43,7 @@ services:
       - certificates:/certificates
       - client:/client
       - secrets:/secrets
+      - data1:/data
 
   silo1:
     <<: *silo

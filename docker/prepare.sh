@@ -1,6 +1,6 @@
 #!/bin/sh
 # Fills the volumes of a Compose file before its silos start: the certificates, and the passwords in /secrets.
-# $1 is the mode: postgresql, with the database's volume at /database, or ensemble.
+# $1 is the mode: postgresql, with the database's volume at /database, or ensemble, with the first server's at /data.
 set -eu
 umask 077
 silo_user=1654
@@ -42,9 +42,17 @@ prepare_database() {
   store database "$password"
 }
 
+# Only if all volumes are new. Servers that have lost their data volumes must not begin a second ensemble.
+permit_bootstrap() {
+  are_empty /secrets /certificates /data || return 0
+  chown $silo_user /data
+  install -m 600 -o $silo_user /dev/null /data/founding
+  sync /data
+}
+
 case ${1:-} in
   postgresql) prepare_database ;;
-  ensemble) ;;
+  ensemble) permit_bootstrap ;;
   *) fail "the mode is '${1:-}', but must be postgresql or ensemble" ;;
 esac
 if [ ! -s /secrets/superuser ]; then

@@ -103,7 +103,7 @@ def ensemble() -> None:
         expect_failure("docker compose up --build", "address already in use")
         expect_equal(3, len(containers(" ".join(SILOS))))
         wait_for_silos(" ".join(SILOS))
-    os.environ.update(COORDINATION_CONSOLE_PORT="8081", COORDINATION_NO_FOUNDING="true")
+    os.environ["COORDINATION_CONSOLE_PORT"] = "8081"
     follow(START)
     check_console()
     check_exposure([2888, 8080, 11111])

@@ -28,6 +28,7 @@ def install() -> None:
         run(on(number, manual("SERVER_ID=1").replace("SERVER_ID=1", f"SERVER_ID={number}")))
         run(on(number, manual("LoadCredential=secret")))
         run(on(number, manual("enable --now")))
+    run(on(1, manual("founding")))
 
 
 def wait_for_ensemble() -> None:

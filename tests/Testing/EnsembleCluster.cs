@@ -81,7 +81,8 @@ public sealed class EnsembleCluster : ITestCluster
             AddAddress();
         string[] election =
             Options.ElectionTimeout is { } timeout ? ["--election-timeout", Text((int)timeout.TotalMilliseconds)] : [];
-        string[] founding = index == 0 && _lines.Count < 3 ? ["--no-founding", "false"] : [];
+        bool isTrial = _lines.Count >= 3 && IPAddress.IsLoopback(Options.Place(0).SiloAddress);
+        string[] founding = index == 0 && !isTrial ? ["--no-founding", "false"] : [];
         return _launcher.Launch(
             [
                 "--ensemble", string.Join(',', _lines.Select((line, each) => each == index ? line + suffix : line)),

@@ -228,8 +228,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             return "this data folder belongs to no ensemble, no member of one answers, and --no-founding forbids a new one";
         if (repair.NoEmptyFounding && IsEmptyFounder && _responses.Values.All(static each => each.Report.Kind == FolderKind.Empty))
         {
-            return "this data folder is empty, and fewer than three voters are listed. If the ensemble exists, check --data-dir, "
-                + "and start its other servers. To bootstrap a new one, add --no-founding false for the first start only";
+            return "this data folder is empty. If the ensemble exists, check --data-dir, and start its other servers. To bootstrap "
+                + "a new one, create an empty file with the name founding in this folder, and restart the server";
         }
         if (OtherParticipants.Where(server => !_responses.ContainsKey(server.Id)).Select(static server => server.Id).ToList()
             is [_, ..] missing)
@@ -249,8 +249,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             : kinds.Contains(FolderKind.AwaitsImport) && !kinds.Contains(FolderKind.Standalone)
                 ? "the dataDir has data of ZooKeeper. Stop one silo, and run 'coordination migrate import' into its emptied folder"
             : repair.NoEmptyFounding && Kind == FolderKind.Empty && !kinds.Contains(FolderKind.Standalone)
-                ? "fewer than three voters are listed, so the voter with the lowest id needs --no-founding false to bootstrap a "
-                    + "new ensemble. Give that option for the first start only"
+                ? "all data folders are empty. To bootstrap a new ensemble, the voter with the lowest id needs an empty file with "
+                    + "the name founding in its folder"
             : MayHaveFormerMembers ? "it founds one in a moment, unless the member of an existing one connects"
             : "the ensemble is being founded";
     }

@@ -8,8 +8,8 @@ internal sealed record RepairOptions
     /// <summary>Whether the operator has forbidden this server to found an ensemble.</summary>
     public bool NoFounding { get; init; }
 
-    /// <summary>Whether this server may bootstrap an ensemble only from a folder with data. With fewer than three listed voters, a
-    /// single lost folder would otherwise suffice for a second ensemble.</summary>
+    /// <summary>Whether this server may bootstrap an ensemble only from a folder with data. Servers that have lost their
+    /// folders would otherwise begin a second ensemble.</summary>
     public bool NoEmptyFounding { get; init; }
 
     /// <summary>Whether the leader may replace the listed folder of this server by its empty one.</summary>

@@ -111,12 +111,18 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override Task<int?> TakeOrleansGenerationAsync(IServiceProvider services, CancellationToken cancellationToken) =>
         ZnodeMembershipTable.TakeGenerationAsync(services, cancellationToken);
 
-    public override void AddServices(IServiceCollection services) => services.AddSharedLog(_store.Silos, SyncLimit!.Value)
-        .AddChecks<EnsembleHealth>().AddSingleton<ModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
-        .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
-        .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
-        .AddSingleton(_health).AddChecks<RepairMonitor>().AddChecks<AddressChecks>()
-        .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
+    public override void AddServices(IServiceCollection services)
+    {
+        services.AddSharedLog(_store.Silos, SyncLimit!.Value)
+            .AddChecks<EnsembleHealth>().AddSingleton<ModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
+            .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
+            .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
+            .AddSingleton(_health).AddChecks<RepairMonitor>().AddChecks<AddressChecks>()
+            .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
+        bool allowsFounding = KnownOptions.NoFounding.Text(Options.Values) is not null && !Options[KnownOptions.NoFounding];
+        if (allowsFounding && _node.WasMemberAtStart)
+            services.AddChecks<BootstrapChecks>();
+    }
 
     public override IPeerReports GetPeerReports(IServiceProvider services) => services.GetRequiredService<EnsemblePeerReports>();
 

@@ -3,6 +3,7 @@ using Coordination.Ensemble;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage;
+using Coordination.Storage.Folders;
 
 namespace Coordination.Hosting.Options;
 
@@ -49,8 +50,7 @@ internal static class EnsembleOptionsReader
             LastEpoch = Engine.Zxid.EpochOf(options.FirstZxid),
             FormatLevel = options[KnownOptions.FormatLevel],
             NoFounding = options[KnownOptions.NoFounding],
-            NoEmptyFounding = KnownOptions.NoFounding.Text(values) is null && !options.IsZooCfgOfOneServer
-                && servers.Count(static server => server.Role == SiloRole.Participant) < MinVotersForImplicitFounding,
+            NoEmptyFounding = !AllowsEmptyFounding(options, servers),
             AutoReplace = options[KnownOptions.AutoReplace],
             IgnoresSuccessor = options[KnownOptions.IgnoreSuccessor],
             VerifyRate = options[KnownOptions.VerifyRate],
@@ -68,6 +68,18 @@ internal static class EnsembleOptionsReader
         {
             throw new OptionException($"--ensemble: {failure.Message}");
         }
+    }
+
+    // Servers that have lost their folders cannot know that they were members. On one machine, they are a trial. The servers of a
+    // zoo.cfg follow ZooKeeper, which starts with empty folders.
+    private static bool AllowsEmptyFounding(SiloOptions options, IReadOnlyList<EnsembleServer> servers)
+    {
+        if (KnownOptions.NoFounding.Text(options.Values) is not null || new FoundingFile(options.DataDir).Exists)
+            return true;
+        int voters = servers.Count(static server => server.Role == SiloRole.Participant);
+        if (options.HasServersOfZooCfg)
+            return servers.Count == 1 || voters >= MinVotersForImplicitFounding;
+        return voters >= MinVotersForImplicitFounding && servers.All(static server => server.IsLoopback);
     }
 
     // Copies of the file can differ in their encoding, their line ends and the white space around the secret.

@@ -23,8 +23,8 @@ internal sealed record SiloOptions(IConfiguration Values)
     /// <summary>Whether the silo shares its process, and so its heap, with an application.</summary>
     public bool IsEmbedded { get; init; }
 
-    /// <summary>Whether the ensemble is the only <c>server.N</c> line of a zoo.cfg, with which ZooKeeper starts alone.</summary>
-    public bool IsZooCfgOfOneServer { get; init; }
+    /// <summary>Whether the <c>server.N</c> lines of a zoo.cfg list the ensemble.</summary>
+    public bool HasServersOfZooCfg { get; init; }
 
     /// <summary>Whether the only server of a zoo.cfg has a new folder, so that it imports ZooKeeper's data itself.</summary>
     public bool FoundsAlone { get; init; }

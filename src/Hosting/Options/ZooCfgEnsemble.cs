@@ -56,7 +56,7 @@ internal static class ZooCfgEnsemble
 
     private static SiloOptions WithSingleServer(ZooCfg file, SiloOptions options)
     {
-        options = WithServers(file, options) with { IsZooCfgOfOneServer = true };
+        options = WithServers(file, options);
         // The settings for the quorum count only now.
         ProtectiveSettings.ExpectApplied(file, options.Values, isFollower: false);
         EnsembleOptionsReader.Read(options);
@@ -66,7 +66,7 @@ internal static class ZooCfgEnsemble
     private static SiloOptions WithServers(ZooCfg file, SiloOptions options)
     {
         options.Values[KnownOptions.Ensemble.Name] = string.Join(',', file.ServerLines);
-        return ReadAgain(file, options);
+        return ReadAgain(file, options) with { HasServersOfZooCfg = true };
     }
 
     private static SiloOptions ReadAgain(ZooCfg file, SiloOptions options)

@@ -32,6 +32,7 @@ internal static class Causes
     public const string DifferentTree = "different-tree";
     public const string OtherEnsemble = "other-ensemble";
     public const string MovedServer = "moved-server";
+    public const string BootstrapAllowed = "bootstrap-allowed";
     public const string UnreplacedServer = "unreplaced-server";
     public const string ChangedZooKeeper = "changed-zookeeper";
     public const string SlowedClient = "slowed-client";
@@ -50,7 +51,7 @@ internal static class Causes
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, OtherEnsemble, MovedServer, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
-        UnreplacedServer, ChangedZooKeeper,
+        UnreplacedServer, ChangedZooKeeper, BootstrapAllowed,
     ];
 
     /// <summary>The section of the manual that says what a finding means, what to check, and what to do.</summary>

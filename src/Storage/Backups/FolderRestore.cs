@@ -70,7 +70,7 @@ internal static class FolderRestore
             return;
         // The root of a new volume contains lost+found.
         string? found = Directory.EnumerateFileSystemEntries(path).Select(Path.GetFileName)
-            .Where(static name => name is not (FolderLock.Name or "lost+found")).Min(StringComparer.Ordinal);
+            .Where(static name => name is not (FolderLock.Name or FoundingFile.Name or "lost+found")).Min(StringComparer.Ordinal);
         if (found is not null)
             throw new DataFolderException($"{path} is not empty: it contains {found}. Use another folder");
     }

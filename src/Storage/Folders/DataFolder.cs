@@ -349,7 +349,7 @@ internal sealed class DataFolder : IDataStore
                     throw new DataFolderException($"{Log} and {Checkpoint} are missing, but {name} shows that the folder had data");
                 // The root of a new volume contains lost+found.
                 if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name or MemberFile.Name or FolderSpace.MarginName)
-                    && !IsNewFile(entry) && !(SegmentFolder.IsName(name) && File.Exists(NewLog)))
+                    && name != FoundingFile.Name && !IsNewFile(entry) && !(SegmentFolder.IsName(name) && File.Exists(NewLog)))
                 {
                     throw new DataFolderException(
                         $"{folder} is neither empty nor a data folder of a coordination service: it contains {name}");

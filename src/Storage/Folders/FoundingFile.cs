@@ -4,11 +4,15 @@ using Coordination.Storage.Segments;
 
 namespace Coordination.Storage.Folders;
 
-/// <summary>The file that marks imported data with which a single server founds an ensemble. Until it has done so, the folder is
-/// otherwise like that of a standalone silo.</summary>
+/// <summary>The permit with which a folder bootstraps one ensemble. An operator puts it into an empty folder, and an import beside
+/// the data of a single server. The silo deletes it when it has become a member.</summary>
 internal sealed class FoundingFile(string folder)
 {
-    private readonly string _path = Path.Combine(folder, "founding");
+    public const string Name = "founding";
+
+    private readonly string _path = Path.Combine(folder, Name);
+
+    public bool Exists => File.Exists(_path);
 
     public void Create()
     {
@@ -18,7 +22,7 @@ internal sealed class FoundingFile(string folder)
 
     public void Delete()
     {
-        if (!File.Exists(_path))
+        if (!Exists)
             return;
         File.Delete(_path);
         DiskSync.FlushFolder(folder);
@@ -27,7 +31,7 @@ internal sealed class FoundingFile(string folder)
     /// <summary>Whether the folder belongs to an ensemble, or was created to found one. It changes no data.</summary>
     public bool IsFolderOfEnsemble()
     {
-        if (File.Exists(_path) || File.Exists(Path.Combine(folder, MemberFile.Name)))
+        if (Exists || File.Exists(Path.Combine(folder, MemberFile.Name)))
             return true;
         if (!File.Exists(Path.Combine(folder, LogFile.Name)))
             return false;

@@ -140,10 +140,13 @@ public sealed class EmbeddedServerTests : EmbeddingTest
         var code = await DocumentationPage.ReadCodeAsync("docs/develop/embedding.md");
         string file = Folder.Combine("appsettings.json");
         await File.WriteAllTextAsync(file, code["json"].Single());
+        string secret = Folder.Combine("secret");
+        await File.WriteAllTextAsync(secret, "the secret of the servers");
         // The page's servers are on other machines, so this one runs alone.
         var application = await StartAsync([], builder => builder.Configuration.AddJsonFile(file).AddCommandLine(
         [
-            $"Coordination:Ensemble=1=127.0.0.1:{FreePort.Take()}", "Coordination:ServerId=1", "Coordination:EnsembleSecretFile=",
+            $"Coordination:Ensemble=1=127.0.0.1:{FreePort.Take()}", "Coordination:ServerId=1",
+            $"Coordination:EnsembleSecretFile={secret}",
             $"Coordination:DataDir={Folder.Combine("data")}", "Coordination:ClientPort=0", "Coordination:NoFounding=false",
         ]));
         Assert.Equal(TimeSpan.FromSeconds(15), (await Wait.ForAsync(application.Client.ConnectedAsync())).Timeout);

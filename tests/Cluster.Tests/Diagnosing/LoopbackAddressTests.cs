@@ -36,7 +36,7 @@ public sealed class LoopbackAddressTests
         string servers = string.Join(',', s_silos.Select(silo => $"{silo + 1}={networks.SiloAddressOf(silo)}:2888"));
         await ExpectReportsAsync(networks, silo => $"{networks.ClientAddressOf(silo)}:2281", silo =>
         [
-            "--ensemble", servers, "--server-id", $"{silo + 1}", "--ensemble-secret-file", secret,
+            "--ensemble", servers, "--server-id", $"{silo + 1}", "--ensemble-secret-file", secret, "--no-founding", "false",
             "--secure-client-address", $"{networks.ClientAddressOf(silo)}", "--secure-client-port", "2281",
             "--tls-key-store", store, "--tls-client-auth", "none",
         ]);

@@ -1,4 +1,6 @@
+using Coordination.Engine.Checkpoint;
 using Coordination.Hosting.Options;
+using Coordination.Storage.Folders;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Options;
 
@@ -40,6 +42,24 @@ public sealed class EnsembleOptionTests : IDisposable
     [InlineData("1=localhost:1 --no-founding false", false)]
     public void Empty_folder_needs_the_option_with_fewer_than_three_voters(string servers, bool waits) =>
         Assert.Equal(waits, Read($"--server-id 1 --ensemble {servers}".Split(' ')).NoEmptyFounding);
+
+    [Fact]
+    public async Task Empty_folders_on_several_machines_need_a_permit()
+    {
+        File.WriteAllText(_folder.Combine("secret"), "the secret of the servers");
+        string data = Directory.CreateDirectory(_folder.Combine("data")).FullName;
+        string[] arguments =
+        [
+            "--ensemble", "1=localhost:1,2=localhost:2,3=c:1", "--server-id", "1", "--data-dir", data,
+            "--ensemble-secret-file", _folder.Combine("secret"),
+        ];
+        Assert.True(Read(arguments).NoEmptyFounding);
+
+        new FoundingFile(data).Create();
+
+        Assert.False(Read(arguments).NoEmptyFounding);
+        await DataFolder.Open(data, Genesis.State, Genesis.Znodes()).DisposeAsync();
+    }
 
     public void Dispose() => _folder.Dispose();
 
