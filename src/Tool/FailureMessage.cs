@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Coordination.Client;
+using Coordination.Hosting.Options;
 using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Quotas;
@@ -36,8 +37,8 @@ internal sealed record FailureMessage(int ExitCode, string Message)
             new(Tool.ExitCode.NoConnection, $"the connection was lost, and the write may have been applied: {e.Message}"),
         ConnectionLossException e => new(Tool.ExitCode.NoConnection, e.Found ?? e.Message),
         CoordinationException e => OfCode(e),
-        // An argument that no command has rejected.
-        ArgumentException or FormatException => new(Tool.ExitCode.Usage, exception.Message),
+        // An argument or a variable that no command has rejected.
+        ArgumentException or FormatException or OptionException => new(Tool.ExitCode.Usage, exception.Message),
         IOException or UnauthorizedAccessException or CryptographicException or PlatformNotSupportedException =>
             new(Tool.ExitCode.Failure, exception.Message),
         _ => null,

@@ -33,12 +33,8 @@ internal static class ToolProgram
         var result = root.Parse(arguments, s_parsing);
         if (Split(result.CommandResult.Command, arguments) is { } split)
             result = root.Parse(split, s_parsing);
-        if (result.Action is ParseErrorAction || (result.Errors.Count > 0 && result.Action is null or { Terminating: false }))
+        if ((EmptyOptions.Describe(result.CommandResult) ?? DescribeError(result)) is { } message)
         {
-            string message = result.CommandResult.Command is RootCommand && result.UnmatchedTokens is [[not '-', ..] name, ..]
-                ? UnknownCommand.Describe(name)
-                // The last one is the most specific.
-                : result.Errors[^1].Message;
             Messages.Error(Secrets.HideInError(message, result));
             Messages.Hint($"Try '{CommandPath(result.CommandResult)} --help'.");
             return ExitCode.Usage;
@@ -73,6 +69,18 @@ internal static class ToolProgram
         ConnectionOptions.AddTo(root);
         root.Options.Add(OutputFormat.Option);
         return root;
+    }
+
+    private static string? DescribeError(ParseResult result)
+    {
+        bool hasError =
+            result.Action is ParseErrorAction || (result.Errors.Count > 0 && result.Action is null or { Terminating: false });
+        if (!hasError)
+            return null;
+        return result.CommandResult.Command is RootCommand && result.UnmatchedTokens is [[not '-', ..] name, ..]
+            ? UnknownCommand.Describe(name)
+            // The last one is the most specific.
+            : result.Errors[^1].Message;
     }
 
     /// <summary>Whether a path is followed by any text, as in <c>set /a "$value"</c>. The help is no success then.</summary>

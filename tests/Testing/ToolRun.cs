@@ -63,7 +63,8 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
     {
         foreach (string argument in arguments)
             startInfo.ArgumentList.Add(argument);
-        startInfo.Environment["COORDINATION_SERVERS"] = servers;
+        if (servers.Length > 0)
+            startInfo.Environment["COORDINATION_SERVERS"] = servers;
         // On a busy machine, the first connection can take longer than the default. Tests of timeouts set their own.
         startInfo.Environment["COORDINATION_TIMEOUT"] = "30";
         return BuiltProgram.WithLateRecompilation(startInfo);

@@ -56,7 +56,7 @@ public sealed class BackupChainTests : IDisposable
     [Fact]
     public async Task Earlier_gap_fails_verify_unless_it_is_between_two_backups()
     {
-        await using var silo = await StartAsync("--backup-changes", "1s", "--backup-interval", "6000");
+        await using var silo = await StartAsync("--backup-changes", "1s", "--backup-interval", "6s");
         await SaveAsync(silo.ConnectionString, "/shop");
         await SaveAsync(silo.ConnectionString, "/shop/first");
         await SaveAsync(silo.ConnectionString, "/shop/second");

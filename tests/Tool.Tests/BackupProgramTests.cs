@@ -37,7 +37,7 @@ public sealed class BackupProgramTests : IDisposable
         try
         {
             WriteProgram(code["sh"].Single(static block => block[0] == '#').Replace("rclone", rclone));
-            var options = ClusterOptions.LongTimeouts with { Arguments = _ => [.. Options, "--backup-interval", "2000"] };
+            var options = ClusterOptions.LongTimeouts with { Arguments = _ => [.. Options, "--backup-interval", "2s"] };
             await using (var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, options))
             {
                 await CreateAsync(cluster.Silos[0].HostAndPort, "/shop");
@@ -74,7 +74,7 @@ public sealed class BackupProgramTests : IDisposable
     {
         WriteProgram($"#!/bin/sh\n[ -e \"$0.mended\" ] && exit\n{script}");
         await using var silo = await StartWithDataAsync(
-            [.. Options, "--backup-interval", "2000", "--backup-keep", "3", "--backup-program-timeout", "1s"]);
+            [.. Options, "--backup-interval", "2s", "--backup-keep", "3", "--backup-program-timeout", "1s"]);
         string findings = "";
         await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains(cause), () => findings);
         Assert.Contains("failing-task", findings);

@@ -121,7 +121,8 @@ public sealed class BackupServerTests : IDisposable
         Directory.CreateSymbolicLink(folder, Directory.CreateDirectory(_files.Combine("volume")).FullName);
         int port = FreePort.Take();
         await using var silo = await BackupSilo.StartAsync(
-            "--backup-dir", folder, "--backup-interval", "1000", "--backup-keep", "2", "--http-port", port.ToString(CultureInfo.InvariantCulture));
+            "--backup-dir", folder, "--backup-interval", "1s", "--backup-keep", "2",
+            "--http-port", port.ToString(CultureInfo.InvariantCulture));
         await CreateAsync(silo.ConnectionString, "/shop");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         string[] kept = [];

@@ -4,7 +4,7 @@ namespace Coordination.Tool.Tests;
 public sealed class DataArgumentTests
 {
     [Theory]
-    [InlineData("cp /a /b --to ''", "--to needs host:port,host:port/root, not ''.")]
+    [InlineData("cp /a /b --to ''", "--to is empty. Give it a value, or remove it")]
     [InlineData("mv /a /b --to host:abc", "--to needs host:port,host:port/root, not 'host:abc'.")]
     [InlineData("mirror /a /b --yes --to host:1,:2", "--to needs host:port,host:port/root, not 'host:1,:2'.")]
     [InlineData("cp /a /b --to host/a//b", "The root '/a//b' in --to is not a path: it has an empty name between two slashes.")]

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Security.Cryptography;
 
 namespace Coordination.Tool.Tests;
@@ -5,6 +6,7 @@ namespace Coordination.Tool.Tests;
 [Trait("Length", "long")]
 public sealed class InvalidArgumentTests
 {
+    private const string Empty = " is empty. Give it a value, or remove it";
     private const string Units = " A number is in seconds, or has a unit: 90s, 10m, 1h30m or '2 hours'.";
 
     // No server listens here, and no invalid argument may get as far as a connection.
@@ -15,7 +17,7 @@ public sealed class InvalidArgumentTests
     [InlineData("ls / --servers 127.0.0.1:0", "--servers needs host:port, not '127.0.0.1:0'")]
     [InlineData("ls / --servers :2181", "--servers needs host:port, not ':2181'")]
     [InlineData("ls / --servers 'a host:2181'", "--servers needs host:port, not 'a host:2181'")]
-    [InlineData("ls / --servers ''", "--servers needs host:port,host:port/root")]
+    [InlineData("ls / --servers ''", "--servers" + Empty)]
     [InlineData("status --servers ,", "--servers needs host:port,host:port/root")]
     [InlineData("ls / --servers /a//b", "the root '/a//b' in --servers is not a path: it has an empty name between two slashes")]
     [InlineData("quota --servers /a/../b", "the root '/a/../b' in --servers is not a path: ZooKeeper has no names '.' and '..'")]
@@ -24,7 +26,7 @@ public sealed class InvalidArgumentTests
     [InlineData("ls / --sasl :secret", "--sasl needs USER:PASSWORD")]
     [InlineData("ls / --timeout 1e-9", "--timeout needs a number of seconds from 0.001 to 86400, not '1e-9'." + Units)]
     [InlineData("ls / --timeout soon", "--timeout needs a number of seconds from 0.001 to 86400, not 'soon'." + Units)]
-    [InlineData("ls / --tls-ca ''", "--tls-ca needs the name of a file.")]
+    [InlineData("ls / --tls-ca ''", "--tls-ca" + Empty)]
     [InlineData("ls / --tls-key key.pem", "--tls-key needs --tls-cert")]
     [InlineData("ls ''", "The path is empty; / is the root.")]
     [InlineData("ls $'/a\\x01'", @"'/a\x01' is not a path: it has a control character.")]
@@ -40,7 +42,7 @@ public sealed class InvalidArgumentTests
     [InlineData("txn 'rm /a -h'", "in 'rm /a -h': Unrecognized command or argument '-h'.")]
     [InlineData("set /a x --version new", "--version needs a number from -2147483648, not 'new'.")]
     [InlineData("set /a x --version 99999999999", "--version needs a number from -2147483648, not '99999999999'.")]
-    [InlineData("set /a --file ''", "--file needs the name of a file.")]
+    [InlineData("set /a --file ''", "--file" + Empty)]
     [InlineData("set /a --verison", "there is no option '--verison'; if it is data, put -- before it")]
     [InlineData("create /a --ttl 1e300", "--ttl needs a number from 0.001 to 1099511627, not '1e300'." + Units)]
     [InlineData("create /a --ttl NaN", "--ttl needs a number from 0.001 to 1099511627, not 'NaN'." + Units)]
@@ -67,7 +69,7 @@ public sealed class InvalidArgumentTests
     [InlineData("restore file --servers 127.0.0.1:1 --above 0x5", "--above needs --data-dir or --database")]
     [InlineData("restore file --servers 127.0.0.1:1 --wait 0", "--wait needs --data-dir or --database")]
     [InlineData("backup file --accept-loss", "--accept-loss needs --data-dir")]
-    [InlineData("ensemble recover --data-dir a --data-dir ''", "--data-dir needs a value")]
+    [InlineData("ensemble recover --data-dir a --data-dir ''", "--data-dir" + Empty)]
     [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]
     [InlineData(
         "history / --since 600",
@@ -108,6 +110,31 @@ public sealed class InvalidArgumentTests
         Assert.Equal($"coordination: {message}", run.Error.Split("\nTry '")[0].TrimEnd());
         Assert.Equal(2, run.ExitCode);
         Assert.Empty(run.Text);
+    }
+
+    [Fact]
+    public async Task Empty_value_of_each_option_is_rejected()
+    {
+        foreach (string[] line in LinesOf(ToolProgram.CreateRoot(), []))
+        {
+            var run = await ToolRun.RunAsync(_servers, [.. line, ""]);
+            Assert.Equal((2, $"coordination: {line[^1]}{Empty}\n"), (run.ExitCode, run.Error));
+        }
+
+        static IEnumerable<string[]> LinesOf(Command command, string[] path) => command.Options
+            .Where(static option => option.Arity.MinimumNumberOfValues > 0).Select(option => (string[])[.. path, option.Name])
+            .Concat(command.Subcommands.SelectMany(inner => LinesOf(inner, [.. path, inner.Name])));
+    }
+
+    [Theory]
+    [InlineData("COORDINATION_SERVERS")]
+    [InlineData("COORDINATION_DIGEST")]
+    [InlineData("COORDINATION_SASL")]
+    [InlineData("COORDINATION_CLIENT_TLS_CA")]
+    public async Task Empty_variable_for_the_servers_or_a_login_is_rejected(string name)
+    {
+        var run = await ToolRun.RunShellAsync(_servers, $"{name}= coordination ls /");
+        Assert.Equal((2, $"coordination: {name}{Empty}\n"), (run.ExitCode, run.Error));
     }
 
     [Fact]

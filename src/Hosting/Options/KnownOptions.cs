@@ -109,7 +109,8 @@ internal static class KnownOptions
 
     public static readonly MegabytesOption LogRetention = new("log-retention", static _ => 256, 1, int.MaxValue);
     public static readonly Option BackupDir = new("backup-dir");
-    public static readonly MillisecondsOption BackupInterval = new("backup-interval", 24 * 60 * 60 * 1000, 1000, int.MaxValue);
+    public static readonly MillisecondsOption BackupInterval =
+        new("backup-interval", 24 * 60 * 60 * 1000, 1000, int.MaxValue) { MinBareNumber = 60_000 };
     public static readonly NumberOption BackupKeep = new("backup-keep", 7, 1, 1_000_000);
     public static readonly IntervalFlagOption BackupChanges = new("backup-changes", 60_000, 1000, 86_400_000);
     public static readonly Option BackupProgram = new("backup-program");

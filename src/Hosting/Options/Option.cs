@@ -79,6 +79,16 @@ internal sealed class MillisecondsOption(string name, Func<IConfiguration, int> 
     {
     }
 
+    /// <summary>A smaller number without a unit is an error, because its author has probably meant seconds.</summary>
+    public int MinBareNumber { get; init; }
+
+    public override void Check(IConfiguration values)
+    {
+        if (Text(values) is { } text && int.TryParse(text, out int number) && number >= 0 && number < MinBareNumber)
+            throw Invalid(text, $"at least {MinBareNumber} milliseconds, or a time with a unit, such as {text}s");
+        base.Check(values);
+    }
+
     protected override bool TryParseWithUnit(string text, out int number)
     {
         bool isValid = DurationText.TryParseMilliseconds(text, out double milliseconds) && milliseconds <= int.MaxValue;

@@ -40,10 +40,10 @@ internal sealed class OptionSources
         values.Add("command line", commandLine, isOrdered: true);
         // Only an error on the command line: a container image can set the folder, and a user who sets a database need not unset
         // it.
-        if (commandLine.Any(static setting => setting.Option == KnownOptions.DataDir.Name && setting.Value.Length > 0)
-            && !string.IsNullOrEmpty(values.Current.GetValueOrDefault(KnownOptions.Database.Name)))
+        if (commandLine.Any(static setting => setting.Option == KnownOptions.DataDir.Name)
+            && values.Current.ContainsKey(KnownOptions.Database.Name))
             throw new OptionException("--data-dir and --database cannot be used together");
-        List<string> warnings = [.. environment.Warnings];
+        List<string> warnings = [];
         var file = values.Current.GetValueOrDefault(KnownOptions.ZooCfg.Name) is { } path ? ZooCfgOptions.ReadFile(path) : null;
         var (ownFolder, replaced) = FindReplaced(values, file);
         file = replaced?.File ?? file;

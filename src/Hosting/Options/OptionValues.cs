@@ -20,23 +20,23 @@ internal sealed class OptionValues
 
     public static bool IsList(string option) => KnownOptions.All.Any(known => known is ListOption && known.Name == option);
 
-    /// <summary>Adds the settings of a source, which override earlier sources. Empty values are ignored, except for lists that can
-    /// be empty.</summary>
+    public static bool MayBeEmpty(string option) => option == KnownOptions.FourLetterWords.Name;
+
+    /// <summary>Adds the settings of a source, which override earlier sources.</summary>
     /// <param name="source">The source, for messages.</param>
     /// <param name="settings">The settings.</param>
     /// <param name="isOrdered">Whether a later setting overrides an earlier one; otherwise different values are an error.</param>
-    /// <exception cref="OptionException">The source sets an option to different values, under different names.</exception>
+    /// <exception cref="OptionException">A value is empty, or the source sets an option to different values.</exception>
     public void Add(string source, IEnumerable<OptionSetting> settings, bool isOrdered = false)
     {
         var names = new Dictionary<string, string>();
         foreach (var (option, name, value, isKnownToFirstRelease) in settings)
         {
-            bool mayBeEmpty = option == KnownOptions.FourLetterWords.Name;
-            if (isKnownToFirstRelease && (value.Length > 0 || mayBeEmpty))
-                FirstRelease[option] = value;
             string cleaned = Clean(value);
-            if (cleaned.Length == 0 && !mayBeEmpty)
-                continue;
+            if (cleaned.Length == 0 && !MayBeEmpty(option))
+                throw new OptionException($"{source}: {name} is empty. Give it a value, or remove it");
+            if (isKnownToFirstRelease)
+                FirstRelease[option] = value;
             if (!isOrdered && !names.TryAdd(option, name) && Current[option] != cleaned)
                 throw new OptionException($"{source}: {names[option]} and {name} are the same option, but have different values");
             Current[option] = cleaned;

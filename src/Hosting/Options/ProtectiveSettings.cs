@@ -22,7 +22,8 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
             throw new OptionException($"{file.Path}: {text}");
     }
 
-    public IEnumerable<Finding> Find() => [.. OfSecurePort(), .. OfAdminServer(), .. OfQuorum(), .. OfLogins()];
+    public IEnumerable<Finding> Find() =>
+        [.. OfSecurePort(), .. OfAdminServer(), .. OfQuorum(), .. OfLogins(), .. OfMisspellings()];
 
     private bool IsSet(Option option) => option.Text(values) is not null;
 
@@ -100,6 +101,12 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
         if (file["ssl.quorum.context.supplier.class"] is { } supplier)
             yield return new Finding("ssl.quorum.context.supplier.class", $"silos cannot use the class {supplier}. {Remove}");
     }
+
+    private IEnumerable<Finding> OfMisspellings() =>
+        from name in new SettingsCheck(file.Settings, static name => OptionNames.Find(name) is not null).FindUnknown()
+        let meant = OptionNames.Nearest(name)
+        where meant is not null && EssentialOptions.IsProtective(meant)
+        select new Finding(name, $"this line has no effect, but resembles --{meant}. Correct its name, or remove it");
 
     private IEnumerable<Finding> OfRevocation(string prefix) =>
         from name in (string[])[$"{prefix}.crl", $"{prefix}.ocsp"]

@@ -5,6 +5,7 @@ namespace Coordination.Migration.Checking;
 /// <param name="hasOption">Whether silos have an option for a setting.</param>
 internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings, Func<string, bool> hasOption)
 {
+    private const string Unknown = "silos have no such option";
     private const string Prefix = "zookeeper.";
     private const string AuthProvider = "authProvider.";
     private const string KnownProviders = "org.apache.zookeeper.server.auth.";
@@ -47,6 +48,12 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         let problem = FindProblem(setting.Key, setting.Value)
         where problem is not null
         select new Finding(SubjectOf(setting.Key), problem);
+
+    /// <summary>Finds the names that neither ZooKeeper nor a silo is known to read.</summary>
+    public IEnumerable<string> FindUnknown() =>
+        from setting in settings
+        where FindProblem(setting.Key, setting.Value) == Unknown
+        select setting.Key;
 
     /// <summary>Finds the names of settings that have no effect on a silo, and need none.</summary>
     public IEnumerable<string> FindUnneeded() =>
@@ -142,6 +149,6 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
                 ? "SASL needs the JAAS file of java.security.auth.login.config: pass it to --sasl-users-file"
                 : null,
         _ when hasOption(name) || IsServer(name) || UnneededSettings.All.Contains(name) => null,
-        _ => "silos have no such option",
+        _ => Unknown,
     };
 }

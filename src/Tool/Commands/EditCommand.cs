@@ -76,7 +76,7 @@ internal static class EditCommand
 
     private static async Task EditAsync(string file, CancellationToken cancellationToken)
     {
-        string? editor = ConnectionOptions.Variable("VISUAL") ?? ConnectionOptions.Variable("EDITOR");
+        string? editor = ConnectionOptions.OptionalVariable("VISUAL") ?? ConnectionOptions.OptionalVariable("EDITOR");
         // The variable can contain options, and is a command of the shell.
         var program = OperatingSystem.IsWindows() ? new ProcessStartInfo(editor ?? "notepad", [file])
             : new ProcessStartInfo("/bin/sh", ["-c", $"{editor ?? "vi"} \"$1\"", "sh", file]);

@@ -73,7 +73,7 @@ internal static class ConnectionOptions
     /// <exception cref="ToolException">An option is invalid.</exception>
     public static CoordinationClientOptions Read(ParseResult arguments, string connectionString)
     {
-        var timeout = ReadTimeout(arguments.GetValue(s_timeout) ?? Variable(TimeoutVariable));
+        var timeout = ReadTimeout(arguments.GetValue(s_timeout) ?? OptionalVariable(TimeoutVariable));
         int maxRequestLength = RequestLimit.Read(arguments);
         string? sasl = arguments.GetValue(s_sasl) ?? Variable(SaslVariable);
         var kerberos = KerberosOptions.Read(arguments);
@@ -128,8 +128,16 @@ internal static class ConnectionOptions
             : root;
     }
 
-    /// <summary>An environment variable; null if it is missing or empty.</summary>
-    internal static string? Variable(string name) =>
+    /// <summary>A variable that chooses the servers or a login; null if it is missing.</summary>
+    /// <exception cref="ToolException">The variable is empty.</exception>
+    internal static string? Variable(string name) => ToolHost.Current.ReadVariable(name) switch
+    {
+        "" => throw new ToolException(ExitCode.Usage, $"{name} is empty. Give it a value, or remove it"),
+        var value => value,
+    };
+
+    /// <summary>A variable whose default does no harm; null if it is missing or empty.</summary>
+    internal static string? OptionalVariable(string name) =>
         ToolHost.Current.ReadVariable(name) is { Length: > 0 } value ? value : null;
 
     private static string ConnectionString(ParseResult arguments)

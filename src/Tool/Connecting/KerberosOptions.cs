@@ -45,7 +45,7 @@ internal static class KerberosOptions
     }
 
     /// <summary>Reads the options; null for no login with Kerberos.</summary>
-    /// <exception cref="ToolException">An option is empty.</exception>
+    /// <exception cref="ToolException">A variable is empty.</exception>
     public static KerberosCredential? Read(ParseResult arguments)
     {
         var (keytab, principal) = (Text(s_keytab, KeytabVariable), Text(s_principal, PrincipalVariable));
@@ -56,10 +56,6 @@ internal static class KerberosOptions
             ? new() { Keytab = keytab, Principal = principal, ServicePrincipal = service ?? s_defaults.ServicePrincipal }
             : null;
 
-        string? Text(Option<string> option, string variable) => arguments.GetValue(option) switch
-        {
-            "" => throw new ToolException(ExitCode.Usage, $"{option.Name} is empty"),
-            var text => text ?? ConnectionOptions.Variable(variable),
-        };
+        string? Text(Option<string> option, string variable) => arguments.GetValue(option) ?? ConnectionOptions.Variable(variable);
     }
 }

@@ -27,7 +27,7 @@ internal static class RequestLimit
     /// <exception cref="ToolException">The option is invalid.</exception>
     public static int Read(ParseResult arguments)
     {
-        if ((arguments.GetValue(Option) ?? ConnectionOptions.Variable(Variable)) is not { } text)
+        if ((arguments.GetValue(Option) ?? ConnectionOptions.OptionalVariable(Variable)) is not { } text)
             return Default;
         bool isHex = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
         var style = isHex ? NumberStyles.AllowHexSpecifier : NumberStyles.Integer;

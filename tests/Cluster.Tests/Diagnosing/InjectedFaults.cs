@@ -34,7 +34,7 @@ internal sealed class InjectedFaults : IDisposable
 
     public string[] CreateArguments() =>
     [
-        "--backup-dir", Backups, "--backup-interval", "3000", "--secure-client-port", $"{FreePort.Take()}",
+        "--backup-dir", Backups, "--backup-interval", "3s", "--secure-client-port", $"{FreePort.Take()}",
         "--tls-certificate", Certificate, "--tls-key", _folder.Combine("key.pem"), "--tls-client-auth", "none",
         "--backup-changes", "false",
     ];

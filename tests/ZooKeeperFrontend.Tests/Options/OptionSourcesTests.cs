@@ -62,7 +62,6 @@ public sealed partial class OptionSourcesTests : IDisposable
     [InlineData("false", false)]
     [InlineData("\"no\"", false)]
     [InlineData("0", false)]
-    [InlineData("\"\"", false)]
     [InlineData("null", false)]
     public void Flag_accepts_common_forms(string value, bool expected) =>
         Assert.Equal(expected, Options($""" "SkipACL": {value} """)[KnownOptions.SkipAcl]);
@@ -81,15 +80,57 @@ public sealed partial class OptionSourcesTests : IDisposable
             [KnownOptions.FourLetterWords].Order());
 
     [Fact]
-    public void Empty_value_is_ignored_in_every_source()
+    public void Empty_value_of_each_option_is_rejected()
     {
-        Assert.Equal(TimeSpan.FromSeconds(2), Options(""" "tick-time": "" """)[KnownOptions.TickTime]);
-        Assert.Equal(
-            TimeSpan.FromMilliseconds(345),
-            Options(""" "tick-time": 345 """, variables: ("COORDINATION_TICK_TIME", ""))[KnownOptions.TickTime]);
-        Assert.Equal(TimeSpan.FromMilliseconds(345), Options(""" "tick-time": 345 """, ["--tick-time="])[KnownOptions.TickTime]);
-        Assert.Equal(TimeSpan.FromMilliseconds(345), Options(""" "tick-time": 345 """, ["--tick-time", ""])[KnownOptions.TickTime]);
-        Assert.Equal("127.0.0.1", Options(""" "client-address": "" """)[KnownOptions.ClientAddress].ToString());
+        Assert.All(KnownOptions.All.Except([KnownOptions.FourLetterWords]), option =>
+        {
+            ExpectEmpty(() => Read("", [$"{option}", ""]));
+            ExpectEmpty(() => Read("", [$"{option}= "]));
+            ExpectEmpty(() => Read($"\"{option.Name}\": \"\""));
+        });
+
+        static void ExpectEmpty(Action read) => Assert.Contains("is empty", Assert.Throws<OptionException>(read).Message);
+    }
+
+    [Theory]
+    [InlineData("COORDINATION_DATABASE")]
+    [InlineData("COORDINATION_DATA_DIR")]
+    [InlineData("COORDINATION_ENSEMBLE")]
+    [InlineData("COORDINATION_SASL_USERS_FILE")]
+    [InlineData("COORDINATION_SESSION_REQUIRE_CLIENT_SASL_AUTH")]
+    [InlineData("COORDINATION_TLS_TRUST")]
+    public void Empty_variable_for_the_mode_the_data_or_a_login_is_rejected(string name) =>
+        Assert.Contains($"{name} is empty", Assert.Throws<OptionException>(() => Read("", variables: (name, ""))).Message);
+
+    [Fact]
+    public void Other_empty_variable_is_unset()
+    {
+        var options = Options(
+            """ "tick-time": 345 """, variables: [("COORDINATION_TICK_TIME", ""), ("COORDINATION_NO_FOUNDING", "")]);
+
+        Assert.Equal(TimeSpan.FromMilliseconds(345), options[KnownOptions.TickTime]);
+        Assert.Null(KnownOptions.NoFounding.Text(options.Values));
+    }
+
+    [Theory]
+    [InlineData("3600", false)]
+    [InlineData("59999", false)]
+    [InlineData("60000", true)]
+    [InlineData("3s", true)]
+    public void Short_backup_interval_needs_a_unit(string text, bool isValid) =>
+        Assert.Equal(isValid, Record.Exception(() => Options("", ["--backup-interval", text])) is not OptionException);
+
+    [Fact]
+    public void Misspelt_protective_line_of_a_zoo_cfg_is_rejected()
+    {
+        string file = _folder.Combine("zoo.cfg");
+        File.WriteAllText(file, "clientPort=2181\ntickTim=5\nsuperUser.1=ops\n");
+        Assert.NotEmpty(Read("", ["--zoo-cfg", file]).Warnings);
+
+        File.AppendAllText(file, "sessionRequiresClientSASLAuth=true\n");
+
+        var failure = Assert.Throws<OptionException>(() => Read("", ["--zoo-cfg", file]));
+        Assert.Contains("resembles --session-require-client-sasl-auth", failure.Message);
     }
 
     [Theory]
@@ -170,14 +211,18 @@ public sealed partial class OptionSourcesTests : IDisposable
     }
 
     [Fact]
-    public void Variable_similar_to_an_option_causes_a_warning()
+    public void Variable_similar_to_an_option_is_rejected()
     {
-        string warning = Assert.Single(Read("", variables: [("COORDINATION_SKIP_ACLS", "true"), ("COORDINATION_TESTS", "all")]).Warnings);
-        Assert.Equal("ignoring COORDINATION_SKIP_ACLS: unknown option; did you mean COORDINATION_SKIP_ACL?", warning);
+        Assert.Empty(Read("", variables: ("COORDINATION_TESTS", "all")).Warnings);
+        var failure = Assert.Throws<OptionException>(() => Read("", variables: ("COORDINATION_SKIP_ACLS", "true")));
+        Assert.StartsWith("unknown option COORDINATION_SKIP_ACLS; did you mean COORDINATION_SKIP_ACL?", failure.Message);
     }
 
     [Theory]
     [InlineData("COORDINATION_SERVERS")]
+    [InlineData("COORDINATION_LISTEN")]
+    [InlineData("COORDINATION_CONSOLE_PORT")]
+    [InlineData("COORDINATION_PASSWORD")]
     [InlineData("COORDINATION_DIGEST")]
     [InlineData("COORDINATION_SASL")]
     [InlineData("COORDINATION_TIMEOUT")]

@@ -135,7 +135,7 @@ public sealed partial class OptionTests
             ["COORDINATION_HTTP_PORT"] = "0",
             ["COORDINATION_DATA_DIR"] = "here",
             ["COORDINATION_TICK_TIME"] = "300",
-            ["COORDINATION_DATABASE"] = "",
+            ["COORDINATION_NO_FOUNDING"] = "",
             ["COORDINATION_FUZZ_SEED"] = "what is not its own is let be",
         });
         Assert.Equal(TimeSpan.FromMilliseconds(600), await ReadLeastTimeoutAsync(server));

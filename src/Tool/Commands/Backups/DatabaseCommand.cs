@@ -33,8 +33,7 @@ internal sealed class DatabaseCommand
     {
         var (arguments, token) = (scope.Arguments, scope.CancellationToken);
         var wait = new SessionWait(arguments.GetValue(_wait));
-        if (arguments.GetValue(_database) is not [_, ..] given)
-            throw new ToolException(ExitCode.Usage, "--database needs a value");
+        string given = arguments.GetValue(_database)!;
         string cluster = arguments.GetValue(_cluster)!;
         string connection = ConnectionStringCheck.ExpectValid(given, cluster, Messages.Warning);
         // Opening it would create an empty cluster.

@@ -53,12 +53,10 @@ internal sealed record StoreLocation(IReadOnlyList<string> Folders, string? Data
     /// <summary>False if only the log is read.</summary>
     public bool NeedsCheckpoint { get; init; } = true;
 
-    /// <exception cref="ToolException">Both places are given, or one is empty.</exception>
+    /// <exception cref="ToolException">Both places are given.</exception>
     public void Check()
     {
         if (Folders.Count > 0 && Database is not null)
             throw new ToolException(ExitCode.Usage, "--data-dir and --database exclude each other");
-        if (Folders.Contains("") || Database is "")
-            throw new ToolException(ExitCode.Usage, "--data-dir and --database need a value");
     }
 }

@@ -41,8 +41,6 @@ internal sealed class RecoverCommand
         var (arguments, token) = (scope.Arguments, scope.CancellationToken);
         var wait = new SessionWait(arguments.GetValue(_wait));
         string[] paths = arguments.GetValue(_folders)!;
-        if (paths.Contains(""))
-            throw new ToolException(ExitCode.Usage, "--data-dir needs a value");
         scope.InterruptionMessage = "interrupted; nothing was changed";
         using var folders = FolderSet.Open(paths, needsCheckpoint: true, RejectDamage, token);
         var recovery = new FolderRecovery(folders);

@@ -37,6 +37,8 @@ internal sealed class OperationParser
     public async Task<TransactionStep> ParseAsync(string text, int maxLength, CancellationToken cancellationToken)
     {
         var arguments = _root.Parse(CommandLineText.Parse(text).Words, s_parsing);
+        if (EmptyOptions.Describe(arguments.CommandResult) is { } empty)
+            throw Invalid(empty);
         if (arguments.Errors.Count > 0 || arguments.CommandResult.Command == _root)
             throw Invalid(arguments.CommandResult.Command == _root ? "an operation is create, set, rm or check" : arguments.Errors[^1].Message);
         string name = arguments.CommandResult.Command.Name;
