@@ -1,14 +1,12 @@
-using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Coordination.Client;
 
 /// <summary>A parsed connection string.</summary>
 /// <param name="Servers">The servers, in the order given.</param>
 /// <param name="Chroot">The root path without a trailing slash; empty for <c>/</c>.</param>
-internal sealed record ConnectionTarget(IReadOnlyList<ServerAddress> Servers, string Chroot)
+internal sealed partial record ConnectionTarget(IReadOnlyList<ServerAddress> Servers, string Chroot)
 {
-    private const int DefaultPort = 2181;
-
     /// <summary>Parses the connection string. A custom transport replaces its servers.</summary>
     /// <exception cref="FormatException">The connection string is invalid.</exception>
     internal static ConnectionTarget Of(CoordinationClientOptions options)
@@ -31,8 +29,20 @@ internal sealed record ConnectionTarget(IReadOnlyList<ServerAddress> Servers, st
         return new ConnectionTarget([.. servers.Select(ParseServer)], chroot);
     }
 
+    /// <summary>Rejects <c>a/shop,b/shop</c>, in which each order of the servers would mean another root.</summary>
+    /// <exception cref="FormatException">The root of the connection string contains a server.</exception>
+    internal static void ExpectOneRoot(string connectionString)
+    {
+        if (FurtherServer().IsMatch(connectionString))
+        {
+            throw new FormatException(
+                $"the root of '{connectionString}' contains further servers. Write it once, at the end: a:2181,b:2181/root");
+        }
+    }
+
     private static (string Hosts, string Chroot) Split(string connectionString)
     {
+        ExpectOneRoot(connectionString);
         int slash = connectionString.IndexOf('/', StringComparison.Ordinal);
         string hosts = slash < 0 ? connectionString : connectionString[..slash];
         string chroot = slash < 0 ? string.Empty : connectionString[slash..].TrimEnd();
@@ -43,21 +53,9 @@ internal sealed record ConnectionTarget(IReadOnlyList<ServerAddress> Servers, st
         return (hosts, chroot);
     }
 
-    private static ServerAddress ParseServer(string text)
-    {
-        // Only an IPv6 address in brackets can have a port.
-        int colon = text.LastIndexOf(':');
-        bool isBareIPv6 = !text.StartsWith('[') && colon > text.IndexOf(':', StringComparison.Ordinal);
-        if (colon < 0 || isBareIPv6 || text.EndsWith(']'))
-            return new ServerAddress(CheckHost(text.Trim('[', ']'), text), DefaultPort);
-        if (!int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            || port is < 1 or > 65535)
-        {
-            throw new FormatException($"'{text}' has no valid port");
-        }
-        return new ServerAddress(CheckHost(text[..colon].Trim('[', ']'), text), port);
-    }
+    private static ServerAddress ParseServer(string text) =>
+        ServerAddress.TryParse(text) ?? throw new FormatException($"'{text}' needs a host, and a valid port or none");
 
-    private static string CheckHost(string host, string text) =>
-        host.Length > 0 ? host : throw new FormatException($"'{text}' has no host");
+    [GeneratedRegex(@"^[^/]*/.*,\s*([A-Za-z0-9._-]+|\[[^\],]+\])(:[0-9]+\s*(,|$)|(:[0-9]+)?/)")]
+    private static partial Regex FurtherServer();
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 
 namespace Coordination.Client;
@@ -7,6 +8,8 @@ namespace Coordination.Client;
 /// <param name="Port">The port; 0 for a custom transport.</param>
 internal sealed record ServerAddress(string Host, int Port)
 {
+    private const ushort DefaultPort = 2181;
+
     /// <summary>The IP addresses, in the order in which to try them. Empty until the host is resolved.</summary>
     internal IPAddress[] Addresses { get; init; } = [];
 
@@ -20,11 +23,26 @@ internal sealed record ServerAddress(string Host, int Port)
     internal ServerAddress Entry => new(Host, Port);
 
     /// <inheritdoc/>
+    /// <summary>Parses <c>host</c>, <c>host:port</c> or <c>[address]:port</c>; returns null if the text is invalid.</summary>
+    internal static ServerAddress? TryParse(string text)
+    {
+        int colon = text.LastIndexOf(':');
+        // An IPv6 address without brackets has no port.
+        bool hasPort = colon >= 0 && (text.IndexOf(':', StringComparison.Ordinal) == colon || text[..colon].EndsWith(']'));
+        string host = (hasPort ? text[..colon] : text).Trim('[', ']');
+        ushort port = DefaultPort;
+        if (hasPort && !ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port))
+            return null;
+        return host.Length > 0 && port > 0 ? new ServerAddress(host, port) : null;
+    }
+
     public bool Equals(ServerAddress? other) =>
-        other is not null && Host == other.Host && Port == other.Port && Addresses.SequenceEqual(other.Addresses);
+        other is not null && Host.Equals(other.Host, StringComparison.OrdinalIgnoreCase) && Port == other.Port
+        && Addresses.SequenceEqual(other.Addresses);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Host, Port, Addresses.FirstOrDefault());
+    public override int GetHashCode() =>
+        HashCode.Combine(Host.GetHashCode(StringComparison.OrdinalIgnoreCase), Port, Addresses.FirstOrDefault());
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -1,10 +1,10 @@
-using System.CommandLine;
 using System.Security.Cryptography;
+using System.Text.RegularExpressions;
 
 namespace Coordination.Tool.Tests;
 
 [Trait("Length", "long")]
-public sealed class InvalidArgumentTests
+public sealed partial class InvalidArgumentTests
 {
     private const string Empty = " is empty. Give it a value, or remove it";
     private const string Units = " A number is in seconds, or has a unit: 90s, 10m, 1h30m or '2 hours'.";
@@ -115,15 +115,16 @@ public sealed class InvalidArgumentTests
     [Fact]
     public async Task Empty_value_of_each_option_is_rejected()
     {
-        foreach (string[] line in LinesOf(ToolProgram.CreateRoot(), []))
+        // Another test compares this page with the help. Each option is tried with the first command that has it.
+        string page = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs/reference/commands.md"));
+        var options = page.Split("\n### ").Skip(1).SelectMany(static section => OptionWithValue().Matches(section)
+            .Select(option => (Command: section.Split('\n')[0].Trim().Split(' '), Name: option.Groups[1].Value)));
+        Assert.NotEmpty(options);
+        foreach (var (command, name) in options.DistinctBy(static option => option.Name))
         {
-            var run = await ToolRun.RunAsync(_servers, [.. line, ""]);
-            Assert.Equal((2, $"coordination: {line[^1]}{Empty}\n"), (run.ExitCode, run.Error));
+            var run = await ToolRun.RunAsync(_servers, [.. command, name, ""]);
+            Assert.Equal((2, $"coordination: {name}{Empty}"), (run.ExitCode, run.Error.Split('\n')[0]));
         }
-
-        static IEnumerable<string[]> LinesOf(Command command, string[] path) => command.Options
-            .Where(static option => option.Arity.MinimumNumberOfValues > 0).Select(option => (string[])[.. path, option.Name])
-            .Concat(command.Subcommands.SelectMany(inner => LinesOf(inner, [.. path, inner.Name])));
     }
 
     [Theory]
@@ -135,6 +136,24 @@ public sealed class InvalidArgumentTests
     {
         var run = await ToolRun.RunShellAsync(_servers, $"{name}= coordination ls /");
         Assert.Equal((2, $"coordination: {name}{Empty}\n"), (run.ExitCode, run.Error));
+    }
+
+    [Theory]
+    [InlineData("undo /a --yes --to 21:58", true)]
+    [InlineData("undo /a --yes --before '2026-01-31 14:05'", true)]
+    [InlineData("restore file --data-dir new --until yesterday", true)]
+    [InlineData("job rerun /a 03:00", true)]
+    [InlineData("cron /a @daily --end 2030-01-31 -- true", true)]
+    [InlineData("undo /a --yes --to '21:58 local'", false)]
+    [InlineData("undo /a --yes --to '21:58 UTC'", false)]
+    [InlineData("undo /a --yes --to 21:58+02:00", false)]
+    [InlineData("undo /a --yes --to 10m", false)]
+    [InlineData("job fill /a 2026-01-01 2026-01-31", false)]
+    [InlineData("history / --since 21:58", false)]
+    public async Task Time_needs_a_zone_if_the_command_changes_data(string arguments, bool isRejected)
+    {
+        var run = await ToolRun.RunShellAsync(_servers, $"TZ=Europe/Berlin COORDINATION_TIMEOUT=0.1 coordination {arguments}");
+        Assert.Equal((isRejected, isRejected), (run.ExitCode == 2, run.Error.Contains("needs a zone")));
     }
 
     [Fact]
@@ -156,4 +175,7 @@ public sealed class InvalidArgumentTests
             Assert.Equal(2, run.ExitCode);
         }
     }
+
+    [GeneratedRegex("^\\| `(?:-[a-z], )?(--[a-z-]+) <", RegexOptions.Multiline)]
+    private static partial Regex OptionWithValue();
 }

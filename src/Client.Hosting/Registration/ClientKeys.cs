@@ -34,6 +34,13 @@ internal static class ClientKeys
         }
     }
 
+    /// <exception cref="FormatException">A duration is a bare number, which the binder would read as days.</exception>
+    internal static void ExpectUnit(IConfigurationSection duration)
+    {
+        if (duration.Value?.Contains(':', StringComparison.Ordinal) == false)
+            throw new FormatException($"{duration.Path} must have hours, minutes and seconds, such as 00:00:15");
+    }
+
     // An unknown section is a misspelt option, unless one of its own keys at least resembles an option.
     private static bool IsOfNamedClient(IConfigurationSection section, Dictionary<string, Type> known) =>
         !known.ContainsKey(section.Key)
@@ -60,6 +67,10 @@ internal static class ClientKeys
             // In code, these two take effect with their defaults. The binder creates neither from an empty section.
             if (!key.GetChildren().Any() && (type == typeof(SslClientAuthenticationOptions) || type == typeof(KerberosCredential)))
                 throw new FormatException($"{key.Path} is empty and would have no effect. Remove it, or {ListKeys(KeysOf(type))}");
+        }
+        else if (type == typeof(TimeSpan) && key.Value is not null)
+        {
+            ExpectUnit(key);
         }
         // ClientSections checks the entries of an ACL.
         else if (type != typeof(Array) && key.GetChildren().Any())

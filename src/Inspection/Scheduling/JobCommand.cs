@@ -43,6 +43,10 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
         bool takesTick = !HasRange && Action is not ("pause" or "resume" or "run");
         if ((Tick != "" && !takesTick) || (From + To != "" && !HasRange))
             throw new FormatException($"{Action} does not take this time");
+        ExpectZone(Tick, LocalZone);
+        // A day is that of the job's zone.
+        foreach (string limit in ((string[])[From, To]).Where(static text => !JobDates.IsDay(text)))
+            ExpectZone(limit, LocalZone);
         if (HasRange)
             _ = Times;
         else if (takesTick && (Tick != "" || Action != "cancel"))
@@ -90,6 +94,13 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             ? time
             : throw new FormatException(
                 $"{name} needs a time such as 2026-01-31T03:00:00Z{(text.Length > 0 ? $", not '{text}'" : "")}");
+
+    /// <exception cref="FormatException">The text is a time without a zone, and the user's zone is not UTC.</exception>
+    public static void ExpectZone(string text, TimeZoneInfo? localZone)
+    {
+        if (localZone is not null && MomentText.FindMissingZone(text, localZone) is { } problem)
+            throw new FormatException(problem);
+    }
 
     private static JobSchedule? ReadSchedule(string description) => CronSchedule.Parse("@every 1s").Read(description);
 

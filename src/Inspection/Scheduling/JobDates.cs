@@ -7,6 +7,9 @@ internal static class JobDates
 {
     private const string Local = " local";
 
+    public static bool IsDay(string text) =>
+        text.Trim().ToLowerInvariant() is "today" or "yesterday" || JobDays.TryParse(text.Trim(), out _);
+
     /// <returns>The first and the last millisecond of the day; null if the text is not a date.</returns>
     /// <exception cref="InvalidOperationException">This machine lacks the job's zone.</exception>
     public static (DateTimeOffset First, DateTimeOffset Last)? DayOf(string text, DistributedJobStatus job, TimeZoneInfo? localZone)

@@ -58,6 +58,16 @@ internal static partial class MomentText
             : null;
     }
 
+    /// <summary>For a command that changes data: asks for the zone of a time that its author may mean as local.</summary>
+    /// <returns>Null if the text needs no zone, or the user's zone is UTC.</returns>
+    public static string? FindMissingZone(string text, TimeZoneInfo localZone)
+    {
+        bool isUtc = localZone is { BaseUtcOffset.Ticks: 0, SupportsDaylightSavingTime: false };
+        return !isUtc && TryParse($"{Undecorate(text)} local", DateTimeOffset.UtcNow, out _, localZone)
+            ? $"The time '{text}' needs a zone on this machine: add ' local', ' UTC' or an offset."
+            : null;
+    }
+
     /// <summary>Parses a zxid in hexadecimal, with <c>0x</c>, or in decimal.</summary>
     public static bool TryParseZxid(string text, out long zxid) => text is ['0', 'x' or 'X', .. var hex]
         ? long.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out zxid) && zxid >= 0

@@ -1,3 +1,4 @@
+using Coordination.Client.Hosting;
 using Coordination.Providers.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -67,6 +68,7 @@ internal static class ProviderSection
 
     public static void Bind(IConfigurationSection section, IConfiguration configuration, CoordinationProviderOptions options)
     {
+        ClientKeys.ExpectUnit(section.GetSection(nameof(options.OperationTimeout)));
         section.Bind(options);
         string[] known = [.. _orleansKeys, .. options.GetType().GetProperties().Select(static property => property.Name)];
         options.Warnings =

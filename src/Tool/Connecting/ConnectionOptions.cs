@@ -145,6 +145,7 @@ internal static class ConnectionOptions
         string servers = arguments.GetValue(s_servers) ?? Variable(ServersVariable) ?? DefaultServers;
         if (servers.Split('/')[0].Contains('@') || (servers.Contains("://", StringComparison.Ordinal) && servers.Contains('@')))
             throw new ToolException(ExitCode.Usage, "--servers needs host:port without a login; use --digest or --sasl");
+        ConnectionTarget.ExpectOneRoot(servers);
         // Only a root: the servers are the default ones.
         return servers.StartsWith('/') ? DefaultServers + servers : servers;
     }

@@ -37,7 +37,11 @@ internal static class LocalLogin
         return local.Count == 0 ? options : options with
         {
             ConnectionString = string.Join(',', local.Select(static one => one.Entry).Distinct()),
-            Resolver = host => [.. local.Where(one => one.Entry.Host == host).Select(static one => one.Address).Distinct()],
+            Resolver = host =>
+            [
+                .. local.Where(one => one.Entry.Host.Equals(host, StringComparison.OrdinalIgnoreCase))
+                    .Select(static one => one.Address).Distinct(),
+            ],
         };
     }
 

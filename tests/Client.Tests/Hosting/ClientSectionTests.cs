@@ -80,6 +80,15 @@ public sealed class ClientSectionTests(SiloWithUsers server) : IClassFixture<Sil
         Assert.StartsWith("Coordination:Client:billing:Sasl does not apply", failure.Message);
     }
 
+    [Fact]
+    public async Task Bare_number_is_rejected_for_each_duration()
+    {
+        var durations = typeof(CoordinationClientOptions).GetProperties().Where(static key => key.PropertyType == typeof(TimeSpan));
+        Assert.NotEmpty(durations);
+        foreach (string name in durations.Select(static key => key.Name))
+            await Key_without_an_effect_fails_the_start($"\"{name}\": 15", $"{name} must have hours, minutes and seconds");
+    }
+
     [Theory]
     [InlineData(""" "DefaultAcls": [ "sasl:billing:r" ] """, "DefaultAcls is an unknown key; did you mean DefaultAcl?")]
     [InlineData(""" "sessiontimout": "00:00:09" """, "sessiontimout is an unknown key; did you mean SessionTimeout?")]

@@ -25,4 +25,20 @@ public sealed class ConnectionTargetTests
     [InlineData("a/x//y")]
     public void Invalid_connection_string_is_rejected(string text) =>
         Assert.Throws<FormatException>(() => ConnectionTarget.Parse(text));
+
+    [Theory]
+    [InlineData("a:2181/shop,b:2181/shop")]
+    [InlineData("a/shop, b/shop")]
+    [InlineData("a:2181/shop,b:2181")]
+    [InlineData("[::1]:2181/shop,[::2]:2181/shop")]
+    public void Root_with_further_servers_is_rejected(string text) =>
+        Assert.Contains("further servers", Assert.Throws<FormatException>(() => ConnectionTarget.Parse(text)).Message);
+
+    [Theory]
+    [InlineData("/red,green")]
+    [InlineData("/ou=shop,dc=example/locks")]
+    public void Root_may_contain_a_comma(string root) => Assert.Equal(root, ConnectionTarget.Parse($"a,b{root}").Chroot);
+
+    [Fact]
+    public void Host_names_ignore_case() => Assert.Single(ConnectionTarget.Parse("ZK1:2181,zk1").Servers.Distinct());
 }

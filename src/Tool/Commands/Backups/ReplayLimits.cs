@@ -34,6 +34,8 @@ internal static class ReplayLimits
     {
         if (MomentText.FindAmbiguity(text, DateTimeOffset.UtcNow) is { } ambiguity)
             throw new ToolException(ExitCode.Usage, $"--until {text} is ambiguous. {ambiguity}");
+        if (MomentText.FindMissingZone(text, TimeZoneInfo.Local) is { } problem)
+            throw new ToolException(ExitCode.Usage, problem);
         // Unlike other options, this one takes a small decimal number for a zxid.
         if (MomentText.TryParseZxid(text, out long zxid))
             return new ReplayLimit(Zxid: zxid);

@@ -14,9 +14,10 @@ namespace Coordination.Tool.Commands.Past;
 internal sealed class UndoCommand
 {
     private readonly Argument<string> _path = PathArgument.Create("the subtree, which need not exist any more");
-    private readonly Option<Moment?> _to = MomentOption.Create("--to", "restore the state of this moment, such as 10m or 14:05");
+    private readonly Option<Moment?> _to =
+        MomentOption.Create("--to", "restore the state of this moment, such as 10m or 14:05", changesData: true);
     private readonly Option<Moment?> _before =
-        MomentOption.Create("--before", "restore the state just before this change, whose zxid 'history' shows");
+        MomentOption.Create("--before", "restore the state just before this change, whose zxid 'history' shows", changesData: true);
 
     private readonly Option<string> _backup = FileOption.Create(
         "--backup", "restore the state of this backup; with --to or --before, take only what the log lacks from it");

@@ -87,8 +87,13 @@ internal sealed class CronOptions
         Set(_kept, "a number from 1 to 10000", count => options with { KeptResults = count });
         return options;
 
-        DateTimeOffset? ReadTime(Option<string?> option) =>
-            arguments.GetValue(option) is { } text ? JobCommand.TimeOf(option.Name, text, TimeZoneInfo.Local) : null;
+        DateTimeOffset? ReadTime(Option<string?> option)
+        {
+            if (arguments.GetValue(option) is not { } text)
+                return null;
+            JobCommand.ExpectZone(text, TimeZoneInfo.Local);
+            return JobCommand.TimeOf(option.Name, text, TimeZoneInfo.Local);
+        }
 
         void Set<T>(Option<T> option, string needs, Func<T?, DistributedJobOptions> change)
         {
