@@ -100,12 +100,14 @@ internal static class TlsOptionsReader
     public static TlsOptions ReadForQuorum(ZooCfg file, IConfiguration values)
     {
         var (versions, suites) = TlsAlgorithmsReader.Read(values, KnownOptions.SiloTlsProtocols, KnownOptions.SiloTlsCipherSuites);
+        // Since ZooKeeper 3.10, outgoing connections can have their own certificate.
+        string keys = file["ssl.quorum.client.keyStore.location"] is null ? "ssl.quorum.keyStore" : "ssl.quorum.client.keyStore";
         var options = new TlsOptions
         {
             Ports = "sslQuorum",
-            KeyStore = Store("ssl.quorum.keyStore.location"),
-            PasswordFile = file["ssl.quorum.keyStore.passwordPath"],
-            Password = file[ZooCfgOptions.QuorumKeyStorePassword],
+            KeyStore = Store($"{keys}.location"),
+            PasswordFile = file[$"{keys}.passwordPath"],
+            Password = file[$"{keys}.password"],
             Trust = Store("ssl.quorum.trustStore.location"),
             TrustPasswordFile = file["ssl.quorum.trustStore.passwordPath"],
             TrustPassword = file[ZooCfgOptions.QuorumTrustStorePassword],

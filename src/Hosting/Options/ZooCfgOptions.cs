@@ -190,6 +190,13 @@ internal sealed class ZooCfgOptions
 
     private void ConvertSecurity()
     {
+        // Since ZooKeeper 3.10, this store has the authorities of clients, and the usual one has only those of servers.
+        if (File["ssl.server.trustStore.location"] is { } trust)
+        {
+            Set(KnownOptions.TlsTrust, trust, "ssl.server.trustStore.location");
+            this[KnownOptions.TlsTrustPasswordFile] = File["ssl.server.trustStore.passwordPath"];
+            Values[TrustStorePassword] = File["ssl.server.trustStore.password"];
+        }
         // Without a list, ZooKeeper accepts only the protocol of its SSLContext.
         this[KnownOptions.TlsProtocols] ??= File["ssl.protocol"];
         this[KnownOptions.SiloTlsProtocols] ??= File["ssl.quorum.protocol"];

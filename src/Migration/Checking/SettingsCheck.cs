@@ -22,7 +22,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
     [
         "dataLogDir", "dynamicConfigFile", "admin.enableServer", "ssl.keyStore.password", "ssl.keyStore.type",
         "ssl.trustStore.password", "ssl.trustStore.type", "ssl.protocol", "ssl.quorum.protocol", "quorumListenOnAllIPs",
-        "datadir.autocreate",
+        "datadir.autocreate", .. UnneededSettings.NamesOf("ssl.server.trustStore"),
     ];
 
     /// <summary>Whether the SASL users are known without a JAAS file.</summary>
@@ -97,14 +97,14 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         || (IsHttpsForced && (name is "admin.needClientAuth" || UnneededSettings.QuorumStores.Contains(name)));
 
     // The type of a store is that of the file's extension, unless it is set.
-    private bool IsBcfks(string store, string file) =>
-        (settings.GetValueOrDefault($"ssl.{store}.type") is { Length: > 0 } type ? type : file)
-        .EndsWith("bcfks", StringComparison.OrdinalIgnoreCase);
+    private bool IsBcfks(string location, string file) =>
+        (settings.GetValueOrDefault(location.Replace(".location", ".type", StringComparison.Ordinal)) is { Length: > 0 } type
+            ? type : file).EndsWith("bcfks", StringComparison.OrdinalIgnoreCase);
 
     private string? FindProblem(string name, string value) => name switch
     {
-        "ssl.keyStore.location" or "ssl.trustStore.location" =>
-            IsBcfks(name.Split('.')[1], value) ? "silos cannot read a BCFKS store. Convert it to PKCS #12, JKS or PEM" : null,
+        "ssl.keyStore.location" or "ssl.trustStore.location" or "ssl.server.trustStore.location" =>
+            IsBcfks(name, value) ? "silos cannot read a BCFKS store. Convert it to PKCS #12, JKS or PEM" : null,
         _ when IsApplied(name) => null,
         _ when name.StartsWith(Prefix, StringComparison.Ordinal) && !hasOption(name) =>
             $"ZooKeeper ignores this line because of the prefix {Prefix[..^1]}, and so do silos",

@@ -6,11 +6,7 @@ namespace Coordination.Migration.Checking;
 internal static class UnneededSettings
 {
     public static IReadOnlyList<string> QuorumStores { get; } =
-    [
-        .. from store in (string[])["keyStore", "trustStore"]
-           from name in (string[])["location", "password", "passwordPath", "type"]
-           select $"ssl.quorum.{store}.{name}",
-    ];
+        [.. NamesOf("ssl.quorum.keyStore"), .. NamesOf("ssl.quorum.trustStore")];
 
     public static IReadOnlySet<string> All { get; } = new HashSet<string>(
     [
@@ -52,12 +48,17 @@ internal static class UnneededSettings
         "jaasLoginRenew", "kerberos.minReLoginTimeMs", "requireKerberosConfig",
 
         // Only clients read these.
-        "client.secure", "clientCnxnSocket",
+        "client.secure", "clientCnxnSocket", .. NamesOf("ssl.client.keyStore"),
 
         // They count only with sslQuorum or quorum.auth.enableSasl, which are reported or stop the start.
+        .. NamesOf("ssl.quorum.client.keyStore"), .. NamesOf("ssl.quorum.server.trustStore"),
         .. QuorumStores, "ssl.quorum.clientAuth", "ssl.quorum.hostnameVerification", "ssl.quorum.clientHostnameVerification",
         "ssl.quorum.allowReverseDnsLookup", "ssl.quorum.crl", "ssl.quorum.ocsp", "ssl.quorum.context.supplier.class",
         "ssl.quorum.sslProvider", "ssl.quorum.handshakeDetectionTimeoutMillis", "quorum.auth.kerberos.servicePrincipal",
         "quorum.auth.learner.saslLoginContext", "quorum.auth.server.saslLoginContext",
     ]);
+
+    /// <summary>Lists the settings of a key store or a trust store.</summary>
+    public static string[] NamesOf(string store) =>
+        [$"{store}.location", $"{store}.password", $"{store}.passwordPath", $"{store}.type"];
 }

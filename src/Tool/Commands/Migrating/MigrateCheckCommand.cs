@@ -103,6 +103,7 @@ internal sealed class MigrateCheckCommand
             var reported = new ZooCfg($"{server}", settings);
             ShowFolders(reported.DataDir, reported.DataLogDir);
             findings.AddRange(ZooCfgCheck.FindInReported(reported));
+            findings.AddRange(VersionDefaults.Find(await running.ReadVersionAsync(), reported, static _ => false));
         }
         findings.AddRange(await running.CheckAclsAsync());
         return findings;

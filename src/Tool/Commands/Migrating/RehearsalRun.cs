@@ -63,6 +63,8 @@ internal sealed class RehearsalRun(CommandScope scope, Rehearsal rehearsal)
         Messages.Hint($"Compared with ZooKeeper at {answer.Server}.");
         comparison.Unknown.ForEach(NotCompared);
         rehearsal.Findings.AddRange(comparison.Findings);
+        rehearsal.Findings.AddRange(VersionDefaults.Find(
+            status.Version, rehearsal.ZooCfg.File, name => rehearsal.Options!.Values[OptionNames.Find(name)!] is not null));
         rehearsal.IsZooKeeperServing = true;
         if (rehearsal.FindBusyAdminPort() is { } adminPort)
             await CheckAdminPortAsync(queries, adminPort, mode);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Inspection.Servers;
 using Coordination.Inspection.Trees;
 using Coordination.Migration.Checking;
 using Coordination.Tool.Connecting;
@@ -38,6 +39,13 @@ internal sealed class RunningServer(CommandScope scope, ServerAddress server)
             ? $"The settings are unknown: {conf.Problem}. Check zoo.cfg, too."
             : "The server reports only some of its settings. Check zoo.cfg, too, or use --admin-port.");
         return conf.Text is null ? null : settings;
+    }
+
+    /// <returns>Null if the server does not report it.</returns>
+    public async Task<string?> ReadVersionAsync()
+    {
+        var answer = await ConnectionOptions.Queries(scope.Arguments).AskAsync(server, "srvr", scope.CancellationToken);
+        return new ServerStatus(answer, new ServerAnswer(server, null)).Version;
     }
 
     /// <summary>Checks the ACLs of all znodes that the client may read.</summary>
