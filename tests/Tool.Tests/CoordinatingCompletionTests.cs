@@ -99,13 +99,21 @@ public sealed class CoordinatingCompletionTests(Servers servers)
         Assert.Equal("", run.Error);
     }
 
-    [Fact]
-    public async Task Script_ends_when_cd_fails()
+    [Theory]
+    [InlineData("cd missing", 3, "/missing does not exist")]
+    [InlineData("get missing", 3, "/missing does not exist")]
+    [InlineData("set not-meant 'open", 2, "the quote ' is not closed")]
+    [InlineData(@"set not-meant 'it'\''s'", 2, "a word continues with a further quote")]
+    [InlineData("serve", 2, "'serve' cannot be run in the shell")]
+    public async Task Script_ends_at_its_first_error(string line, int exitCode, string error)
     {
-        await CreateAsync(servers[ServerKind.Silo], "/not-meant");
-        var run = await ToolRun.RunWithInputAsync(servers[ServerKind.Silo], "cd missing\nrm not-meant\n"u8.ToArray(), "shell");
-        Assert.Equal((3, "coordination: /missing does not exist\n"), (run.ExitCode, run.Error));
-        Assert.NotEmpty(await ReadAsync(servers[ServerKind.Silo], "/not-meant"));
+        string root = $"/stopped-{Guid.NewGuid():n}";
+        await CreateAsync(servers[ServerKind.Silo], root, $"{root}/not-meant");
+        var run = await ToolRun.RunWithInputAsync(
+            servers[ServerKind.Silo] + root, Encoding.UTF8.GetBytes($"# it's a comment\n{line}\nrm not-meant\n"), "shell");
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.StartsWith($"coordination: {error}", run.Error);
+        Assert.NotEmpty(await ReadAsync(servers[ServerKind.Silo], $"{root}/not-meant"));
     }
 
     [Theory]
@@ -133,17 +141,21 @@ public sealed class CoordinatingCompletionTests(Servers servers)
         Assert.Contains("standard input has a character that is not UTF-8", run.Error);
     }
 
-    [Fact]
-    public async Task Shell_treats_backslashes_as_bash_does()
+    [Theory]
+    [InlineData("""{"leader":2,"isr":["a"]}""", """{"leader":2,"isr":["a"]}""")]
+    [InlineData("it's", "it's")]
+    [InlineData(@"C:\new\ folder\\", @"C:\new folder\")]
+    [InlineData(@"'\a \\'", @"\a \\")]
+    [InlineData(""" "C:\new \"x\" \$y \\ \`z\`" """, """C:\new "x" $y \ `z`""")]
+    public async Task Word_is_stored_as_it_was_meant(string word, string data)
     {
-        const string Word = """
-            "C:\new \"x\" \$y \\ \`z\`"'\a'\b
-            """;
-        var bash = await ToolRun.RunShellAsync("", $"printf %s {Word}");
-        Assert.StartsWith(@"C:\new ""x""", bash.Text);
-        var run = await ToolRun.RunWithInputAsync(
-            servers[ServerKind.Silo], Encoding.UTF8.GetBytes($"create /backslashes {Word}\nget /backslashes\n"), "shell");
-        Assert.Equal($"/backslashes\n{bash.Text}", run.Text);
+        foreach (string command in (string[])["shell", "txn"])
+        {
+            string path = $"/word-{Guid.NewGuid():n}";
+            byte[] line = Encoding.UTF8.GetBytes($"create {path} {word} --acl='world:anyone:rd'\n");
+            Assert.Equal(0, (await ToolRun.RunWithInputAsync(servers[ServerKind.Silo], line, command)).ExitCode);
+            Assert.Equal(data, (await ToolRun.RunAsync(servers[ServerKind.Silo], "get", path)).Text);
+        }
     }
 
     [Theory]

@@ -56,22 +56,25 @@ internal static class ShellCommand
             ? PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => signal = ExitCode.Interrupted) : null;
         while (signal == 0 && await read() is { } line)
         {
-            var words = CommandLineText.Parse(line).Words;
-            if (words.Count == 0 || words[0].StartsWith('#'))
+            var command = CommandLineText.Parse(line);
+            if (command.Words is [] or [['#', ..], ..])
                 continue;
-            if (words[0] is "exit" or "quit")
+            if (command.Words[0] is "exit" or "quit")
                 break;
-            if (words[0] is Name or ServeCommand.Name)
-            {
-                Messages.Error($"'{words[0]}' cannot be run in the shell");
-                exitCode = ExitCode.Usage;
-                continue;
-            }
-            exitCode = await ToolProgram.RunAsync([.. options, .. words[0] == "help" ? ["--help"] : words]);
-            // The later commands would resolve their relative paths at another znode.
-            if (isScript && words[0] == ChangeCommand.Name && exitCode != ExitCode.Success)
+            exitCode = await RunLineAsync(options, command);
+            // The later commands may depend on this one, as a deletion does on a copy.
+            if (isScript && exitCode != ExitCode.Success)
                 break;
         }
         return signal == 0 ? exitCode : signal;
+    }
+
+    private static async Task<int> RunLineAsync(string[] options, CommandLineText command)
+    {
+        string name = command.Words[0];
+        if ((name is Name or ServeCommand.Name ? $"'{name}' cannot be run in the shell" : command.Problem) is not { } problem)
+            return await ToolProgram.RunAsync([.. options, .. name == "help" ? ["--help"] : command.Words]);
+        Messages.Error(problem);
+        return ExitCode.Usage;
     }
 }

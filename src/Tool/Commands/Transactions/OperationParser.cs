@@ -36,7 +36,10 @@ internal sealed class OperationParser
     /// <exception cref="ToolException">The operation is invalid.</exception>
     public async Task<TransactionStep> ParseAsync(string text, int maxLength, CancellationToken cancellationToken)
     {
-        var arguments = _root.Parse(CommandLineText.Parse(text).Words, s_parsing);
+        var line = CommandLineText.Parse(text);
+        if (line.Problem is { } mistake)
+            throw Invalid(mistake);
+        var arguments = _root.Parse(line.Words, s_parsing);
         if (EmptyOptions.Describe(arguments.CommandResult) is { } empty)
             throw Invalid(empty);
         if (arguments.Errors.Count > 0 || arguments.CommandResult.Command == _root)
