@@ -14,9 +14,6 @@ internal sealed class AclDefaults(IReadOnlyList<Acl>? acl)
     /// <summary>The placeholder for the default ACL.</summary>
     internal static IReadOnlyList<Acl> Unset { get; } = [Acl.Open];
 
-    /// <summary>The placeholder for an ACL that grants only reading, to the readers of the default ACL.</summary>
-    internal static IReadOnlyList<Acl> UnsetReadOnly { get; } = [Acl.ReadOnly];
-
     internal bool IsSet => _acl is not null;
 
     internal static void Validate(IReadOnlyList<Acl>? acl, string name)
@@ -37,21 +34,38 @@ internal sealed class AclDefaults(IReadOnlyList<Acl>? acl)
             .Select(static entry => entry with { Permissions = Permissions.Read }).Distinct(),
     ];
 
+    /// <exception cref="AccessDeniedException">The options require a default ACL, and there is none.</exception>
     internal CreateOptions Apply(CreateOptions? options)
     {
         options ??= CreateOptions.Persistent;
-        if (_acl is null)
-            return options;
-        if (ReferenceEquals(options.Acl, Unset) || options.Acl is Fallback)
-            return options with { Acl = _acl };
-        return ReferenceEquals(options.Acl, UnsetReadOnly) ? options with { Acl = ReadersOf(_acl) } : options;
+        if (options.Acl is Required required)
+        {
+            var acl = _acl ?? throw required.CreateFailure();
+            return options with { Acl = required.IsReadOnly ? ReadersOf(acl) : acl };
+        }
+        bool isReplaced = ReferenceEquals(options.Acl, Unset) || options.Acl is Fallback;
+        return _acl is not null && isReplaced ? options with { Acl = _acl } : options;
     }
 
     /// <summary>Returns a copy of the operations.</summary>
-    internal TransactionOperation[] OperationsOf(Transaction transaction) => _acl is null
-        ? [.. transaction.Operations]
-        : [.. transaction.Operations.Select(one => one.Options is null ? one : one with { Options = Apply(one.Options) })];
+    /// <inheritdoc cref="Apply" path="/exception"/>
+    internal TransactionOperation[] OperationsOf(Transaction transaction) =>
+    [
+        .. transaction.Operations.Select(one => one.Options is { } options && (IsSet || options.Acl is Required)
+            ? one with { Options = Apply(options) }
+            : one),
+    ];
 
     /// <summary>An ACL that the default ACL replaces. A recipe cannot see the default of a client inside a wrapper.</summary>
     internal sealed class Fallback(Acl[] entries) : ReadOnlyCollection<Acl>(entries);
+
+    /// <summary>The placeholder for a znode that cannot get its parent's ACL. Its create fails without a default ACL.</summary>
+    internal sealed class Required(string parent, string problem) : ReadOnlyCollection<Acl>([])
+    {
+        /// <summary>Whether the znode gets only the readers of the default ACL.</summary>
+        internal bool IsReadOnly { get; init; }
+
+        internal AccessDeniedException CreateFailure(string remedy = "Check the login, or set the client's option DefaultAcl") =>
+            new("create", parent, "an ACL to copy to a new child", $"that {problem}. {remedy}") { UncopiedBecause = problem };
+    }
 }

@@ -17,27 +17,33 @@ internal sealed class RootCreation(CoordinationClient client, WatchTable watches
         string root = client.Chroot;
         if (root.Length == 0 || await client.ExistsAsync("/", cancellationToken).ConfigureAwait(false) is not null)
             return;
-        // The parents do not get the default ACL, because other applications create their roots there.
         for (int slash = root.IndexOf('/', 1); slash > 0; slash = root.IndexOf('/', slash + 1))
-            await EnsureServerPathAsync(root[..slash], options, cancellationToken).ConfigureAwait(false);
+            await EnsureParentAsync(root[..slash], options, cancellationToken).ConfigureAwait(false);
         if (inherits)
-        {
-            await InheritAsync(root, options, cancellationToken).ConfigureAwait(false);
-            return;
-        }
+            options = await InheritAsync(root, options, cancellationToken).ConfigureAwait(false);
         var own = client.DefaultAcl.Apply(options);
         if (!ReferenceEquals(own.Acl, options.Acl))
             await RequireUsableAsync(root, own.Acl, cancellationToken).ConfigureAwait(false);
-        await EnsureServerPathAsync(root, own, cancellationToken).ConfigureAwait(false);
+        if (!await ExistsOnServerAsync(root, cancellationToken).ConfigureAwait(false))
+            await CreateOnServerAsync(root, own, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task InheritAsync(string root, CreateOptions options, CancellationToken cancellationToken)
+    // A parent never gets the default ACL, because other applications create their roots there.
+    private async Task EnsureParentAsync(string path, CreateOptions options, CancellationToken cancellationToken)
     {
-        var parents = ParentAcls.Of(client);
-        string parent = RecipeCreate.ParentOf(root);
-        var acl = await parents.Chooser.ChooseAsync(parent, isServerPath: true).WaitAsync(cancellationToken).ConfigureAwait(false);
-        await EnsureServerPathAsync(root, acl.ApplyTo(options), cancellationToken).ConfigureAwait(false);
-        parents.WarnIfExposed(parent, acl);
+        if (await ExistsOnServerAsync(path, cancellationToken).ConfigureAwait(false))
+            return;
+        if (ReferenceEquals(options.Acl, AclDefaults.Unset))
+            options = await InheritAsync(path, options, cancellationToken).ConfigureAwait(false);
+        if (options.Acl is AclDefaults.Required required)
+            throw required.CreateFailure($"Check the login, or create {path} with an ACL");
+        await CreateOnServerAsync(path, options, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<CreateOptions> InheritAsync(string path, CreateOptions options, CancellationToken cancellationToken)
+    {
+        var choosing = ParentAcls.Of(client).Chooser.ChooseAsync(RecipeCreate.ParentOf(path), isServerPath: true);
+        return (await choosing.WaitAsync(cancellationToken).ConfigureAwait(false)).ApplyTo(options);
     }
 
     // A root with a mistyped default ACL would exclude the application even after the correction. Only the server knows whether an
@@ -69,14 +75,13 @@ internal sealed class RootCreation(CoordinationClient client, WatchTable watches
     private static string Describe(Identity identity) =>
         $"{identity.Scheme}:{(identity.Scheme == "digest" ? identity.Id.Split(':')[0] : identity.Id)}";
 
-    // Checks first whether the znode exists, since the ACL of its parent may not allow creating it.
-    private async ValueTask EnsureServerPathAsync(string path, CreateOptions options, CancellationToken cancellationToken)
-    {
-        var existing = client.SendAsync(ExistsRequest.Take(string.Empty, path, watches, null), cancellationToken);
-        if (await existing.ConfigureAwait(false) is not null)
-            return;
+    // It precedes each create, since the ACL of the parent may not allow creating a znode that exists.
+    private async ValueTask<bool> ExistsOnServerAsync(string path, CancellationToken cancellationToken) =>
+        await client.SendAsync(ExistsRequest.Take(string.Empty, path, watches, null), cancellationToken).ConfigureAwait(false)
+            is not null;
+
+    private async ValueTask CreateOnServerAsync(string path, CreateOptions options, CancellationToken cancellationToken) =>
         await IdempotentWrite.RepeatAsync(
             client, () => client.SendAsync(CreateRequest.Take(string.Empty, path, default, options), cancellationToken).AsTask(),
             cancellationToken).ConfigureAwait(false);
-    }
 }

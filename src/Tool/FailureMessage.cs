@@ -27,6 +27,8 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         AccessDeniedException { Path: { } path } when QuotaStore.SubtreeOf(path) is { } subtree => new(
             Tool.ExitCode.AccessDenied,
             $"the ACL of {path} or of {subtree} does not allow this; changing a quota needs the permission admin for its subtree"),
+        AccessDeniedException { UncopiedBecause: { } problem } e =>
+            new(Tool.ExitCode.AccessDenied, $"the ACL of {e.Path} cannot be copied to a new znode, because {problem}"),
         AccessDeniedException e => new(Tool.ExitCode.AccessDenied, $"the ACL of {e.Path} does not allow this"),
         AuthenticationFailedException { InnerException: { } cause } when cause is CoordinationException => Of(cause),
         ReadOnlyServerException => new(Tool.ExitCode.NoConnection, "the server is read-only at the moment"),

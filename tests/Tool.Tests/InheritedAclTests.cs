@@ -75,12 +75,12 @@ public sealed class InheritedAclTests(Servers servers) : IDisposable
     }
 
     [Fact]
-    public async Task Lock_warns_if_its_znode_is_open()
+    public async Task Lock_fails_if_its_znode_would_be_open()
     {
         await SucceedAsync("create", "/", "--acl", "sasl:ann:cdr,digest:bob:fvr2cB/fjGeAiX8g1aGhUm3ZICk=:cdrwa");
         var run = await ToolRun.RunAsync(_server + _root, "lock", "/lock", "--sasl", "ann:the secret", "--", "true");
-        Expect(0, run);
-        Assert.Contains("every client may use the new znodes below the protected znode /,", run.Error);
+        Expect(5, run);
+        Assert.Contains("the ACL of / cannot be copied to a new znode, because the ACL has a password hash", run.Error);
     }
 
     [Fact]

@@ -64,6 +64,9 @@ public sealed class AccessDeniedException : CoordinationException
         : base(ErrorCode.NoAuth, operation, path, expected, found)
     {
     }
+
+    /// <summary>Why a new znode cannot get the ACL of its parent; null for any other cause.</summary>
+    internal string? UncopiedBecause { get; init; }
 }
 
 /// <summary>A write that requires a lock was rejected, because the lock was no longer held.</summary>

@@ -6,31 +6,26 @@ namespace Coordination.Client.Recipes;
 /// operator's own default would either expose them, or exclude the application.</summary>
 internal static class DerivedAcl
 {
-    /// <summary>Grants only reading: to the readers of the client's default ACL, or to everyone if it has none.</summary>
-    internal static CreateOptions ReadOnly { get; } = new() { Acl = AclDefaults.UnsetReadOnly };
+    internal const string HasHash = "the ACL has a password hash, which this client may not read";
 
-    /// <summary>The options for the records that an instance creates. Without a default ACL, it sends no request.</summary>
+    /// <summary>The options for the records that an instance creates, which only the readers of the job can read. If their entries
+    /// are hidden from the client, the readers of its default ACL take their place.</summary>
     /// <exception cref="NoNodeException">The job does not exist.</exception>
     internal static async Task<CreateOptions> ForInstanceAsync(
         ICoordinationClient client, string job, CancellationToken cancellationToken)
     {
-        if (!HasDefault(client))
-            return ReadOnly;
         var readers = await ReadReadersAsync(client, job, cancellationToken).ConfigureAwait(false);
-        return readers.Length == 0 || readers.Any(IsMasked) ? ReadOnly : new CreateOptions { Acl = readers };
+        return new CreateOptions { Acl = readers.Any(IsMasked) ? RequireDefault(job, HasHash) : readers };
     }
 
-    /// <summary>The options for the records that a command creates. The present record shows whether the application protects
-    /// them.</summary>
+    /// <summary>The options for the records that a command creates.</summary>
     /// <exception cref="NoNodeException">The job does not exist.</exception>
     /// <exception cref="AccessDeniedException">The client may not see the job's ACL completely.</exception>
     internal static async Task<CreateOptions> ForCommandAsync(
-        ICoordinationClient client, string job, string record, CancellationToken cancellationToken)
+        ICoordinationClient client, string job, CancellationToken cancellationToken)
     {
-        if (!HasDefault(client) && await IsPublicAsync(client, record, cancellationToken).ConfigureAwait(false))
-            return ReadOnly;
         var readers = await ReadReadersAsync(client, job, cancellationToken).ConfigureAwait(false);
-        return readers.Length == 0 ? ReadOnly : new CreateOptions { Acl = Unmask(client, job, readers) };
+        return new CreateOptions { Acl = readers.Any(IsMasked) ? Unmask(client, job, readers) : readers };
     }
 
     /// <summary>Reads the ACL of a znode for its successor.</summary>
@@ -50,21 +45,17 @@ internal static class DerivedAcl
     internal static bool IsMasked(Acl entry) =>
         entry.Identity.Scheme == "digest" && entry.Identity.Id.EndsWith(":x", StringComparison.Ordinal);
 
-    private static async Task<Acl[]> ReadReadersAsync(
-        ICoordinationClient client, string path, CancellationToken cancellationToken) =>
-        AclDefaults.ReadersOf((await client.GetAclAsync(path, cancellationToken).ConfigureAwait(false)).Entries);
-
-    private static async Task<bool> IsPublicAsync(ICoordinationClient client, string path, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<Acl>> ReadReadersAsync(
+        ICoordinationClient client, string path, CancellationToken cancellationToken)
     {
-        try
-        {
-            return (await ReadReadersAsync(client, path, cancellationToken).ConfigureAwait(false)).Contains(Acl.ReadOnly);
-        }
-        catch (NoNodeException)
-        {
-            return true;
-        }
+        var acl = (await client.GetAclAsync(path, cancellationToken).ConfigureAwait(false)).Entries;
+        var readers = AclDefaults.ReadersOf(acl);
+        if (IsOpen(acl) || readers.Contains(Acl.ReadOnly))
+            return [Acl.ReadOnly];
+        return readers.Length > 0 ? readers : RequireDefault(path, "the ACL lets no client read");
     }
+
+    private static AclDefaults.Required RequireDefault(string job, string problem) => new(job, problem) { IsReadOnly = true };
 
     // The client's own default ACL can have the hash.
     private static Acl[] Unmask(ICoordinationClient client, string path, IReadOnlyList<Acl> acl)

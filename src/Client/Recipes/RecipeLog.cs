@@ -31,12 +31,6 @@ internal sealed partial class RecipeLog(ILoggerFactory? factory)
     [LoggerMessage(5, LogLevel.Warning, "Cannot watch {Path}; its holder will not notice if another client deletes it. {Reason}")]
     internal partial void NotWatched(string path, string reason);
 
-    [LoggerMessage(
-        50, LogLevel.Warning,
-        "Every client may use the znodes that a recipe creates below the protected znode {Path}, because {Reason}. "
-        + "Set the client's option DefaultAcl")]
-    internal partial void CreatesOpenZnodes(string path, string reason);
-
     [LoggerMessage(51, LogLevel.Warning, "The work of the leader '{Id}' of {Path} has failed; it is a candidate again")]
     internal partial void LeaderFailed(string id, string path, Exception exception);
 

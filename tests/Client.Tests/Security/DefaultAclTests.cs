@@ -46,13 +46,13 @@ public sealed class DefaultAclTests(SiloWithUsers server) : IClassFixture<SiloWi
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Records_are_for_the_readers_of_the_job_only_with_the_option(bool hasOption)
+    public async Task Records_are_for_the_readers_of_the_job(bool hasOption)
     {
         await using var client = Billing(hasOption);
         await using var admin = new CoordinationClient(server.Superuser(_root));
         await client.EnsurePathAsync("/job");
         await client.SetAclAsync("/job", [Protection[0]]);
-        Acl[] expected = [hasOption ? s_readers[0] : Acl.ReadOnly];
+        Acl[] expected = [s_readers[0]];
         await RunJobAsync(client);
         await ExpectAsync(expected, await ChildrenAsync(client, "/job"));
         await new DistributedJobController(admin, "/job").PauseAsync();

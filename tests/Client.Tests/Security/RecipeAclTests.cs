@@ -57,10 +57,10 @@ public sealed class RecipeAclTests(Servers servers) : ProviderTest(servers)
     }
 
     [Theory]
-    [BothServers("unreadable", "may not read its ACL")]
+    [BothServers("unreadable", "may not read the ACL")]
     [BothServers("masked", "password hash")]
     [BothServers("unusable", "has no login")]
-    public async Task Recipe_works_and_warns_once_if_it_cannot_copy(ServerKind kind, string situation, string reason)
+    public async Task Recipe_needs_a_default_ACL_if_it_cannot_copy(ServerKind kind, string situation, string reason)
     {
         var owner = await ProtectAsync(kind, s_own);
         await owner.CreateAsync("/queue", new CreateOptions
@@ -72,12 +72,14 @@ public sealed class RecipeAclTests(Servers servers) : ProviderTest(servers)
                 _ => [new(Permissions.Create | Permissions.Read, Identity.Anyone)],
             },
         });
-        var client = Connect(kind, situation == "unusable" ? null : "other");
-        var queue = new DistributedQueue(client, "/queue", "/claims");
-        await queue.PutAsync(default);
-        await queue.PutAsync(default);
-        await ExpectAsync(client, [Acl.Open], "/queue/queue-0000000000", "/queue/queue-0000000001");
-        Assert.Matches($"below the protected znode /queue, because .*{reason}", Assert.Single(_log.Warnings));
+        var options = OptionsOf(kind, situation == "unusable" ? null : "other");
+        var queue = new DistributedQueue(Own(new CoordinationClient(options)), "/queue", "/claims");
+        var failure = await Assert.ThrowsAsync<AccessDeniedException>(() => queue.PutAsync(default).AsTask());
+        Assert.Matches($"{reason}.*DefaultAcl", failure.Message);
+
+        var wrapper = FaultyClient.Around(Own(new CoordinationClient(options with { DefaultAcl = [s_own] })));
+        await new DistributedQueue(wrapper.Client, "/queue", "/claims").PutAsync(default);
+        await ExpectAsync(owner, [s_own], "/queue/queue-0000000000");
     }
 
     [Fact]
@@ -89,14 +91,22 @@ public sealed class RecipeAclTests(Servers servers) : ProviderTest(servers)
         Assert.Empty(_log.Warnings);
     }
 
-    [Theory]
-    [InlineData("/app", true)]
-    [InlineData("/team/app", false)]
-    public async Task Root_copies_its_parent_but_the_parents_of_a_root_are_open(string root, bool isProtected)
+    [Fact]
+    public async Task Root_and_its_parents_copy_the_ACL_above_them()
     {
         var owner = await ProtectAsync(ServerKind.Silo, s_own);
-        await new DistributedBarrier(Connect(ServerKind.Silo, "shop", root), "/barrier").SetAsync();
-        await ExpectAsync(owner, [isProtected ? s_own : Acl.Open], root, $"{root}/barrier");
+        await new DistributedBarrier(Connect(ServerKind.Silo, "shop", "/team/app"), "/barrier").SetAsync();
+        await ExpectAsync(owner, [s_own], "/team", "/team/app", "/team/app/barrier");
+    }
+
+    [Fact]
+    public async Task Parents_of_a_root_never_get_the_default_ACL()
+    {
+        var owner = await ProtectAsync(ServerKind.Silo, s_own, s_monitor);
+        var client = Own(new CoordinationClient(OptionsOf(ServerKind.Silo, "shop", "/team/app") with { DefaultAcl = [s_own] }));
+        await client.EnsurePathAsync("/");
+        await ExpectAsync(owner, [s_own, s_monitor], "/team");
+        await ExpectAsync(owner, [s_own], "/team/app");
     }
 
     [Fact]

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>Derives the ACL of a recipe's znodes from their parent: a copy, with all permissions for the client's login. The znodes
-/// stay open if the client cannot copy the ACL, or could not use them.</summary>
+/// <summary>Derives the ACL of a recipe's znodes from their parent: a copy, with all permissions for the client's login. If the
+/// client cannot copy the ACL, or could not use the znodes, they need a default ACL.</summary>
 /// <remarks>Only the server knows which entries match a client, and ZooKeeper before 3.7 closes the connection if it is asked for
 /// the identities. So this class tries an ACL in writes that always fail, once in each session.</remarks>
 internal sealed class AclChooser(ICoordinationClient client)
@@ -13,7 +13,7 @@ internal sealed class AclChooser(ICoordinationClient client)
 
     private static readonly Acl s_ownLogin = new(Permissions.All, new Identity("auth", ""));
 
-    private readonly Dictionary<string, ChosenAcl> _byAcl = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Acl[]> _byAcl = new(StringComparer.Ordinal);
     private ClientSession? _session;
 
     /// <param name="parent">The parent.</param>
@@ -31,20 +31,23 @@ internal sealed class AclChooser(ICoordinationClient client)
         }
         catch (AccessDeniedException)
         {
-            return new ChosenAcl(null, "this client may not read its ACL");
+            return Reject("this client may not read the ACL");
         }
         if (DerivedAcl.IsOpen(acl))
             return ChosenAcl.Open;
         if (acl.Any(DerivedAcl.IsMasked))
-            return new ChosenAcl(null, "its ACL has a password hash, which this client may not read");
+            return Reject(DerivedAcl.HasHash);
         string key = string.Join('\n', acl);
-        if (Recall(key) is { } known)
-            return known;
-        var (chosen, isCertain) = await TryCandidatesAsync(acl, $"{parent.TrimEnd('/')}/trial-{Guid.NewGuid():n}", isServerPath)
-            .ConfigureAwait(false);
-        if (isCertain)
-            Remember(key, chosen);
-        return chosen;
+        if (Recall(key) is not { } copy)
+        {
+            (copy, bool isCertain) = await TryCandidatesAsync(acl, $"{parent.TrimEnd('/')}/trial-{Guid.NewGuid():n}", isServerPath)
+                .ConfigureAwait(false);
+            if (isCertain)
+                Remember(key, copy);
+        }
+        return copy.Length > 0 ? ChosenAcl.Of(copy) : Reject("this client has no login, and could not use znodes with the ACL");
+
+        ChosenAcl Reject(string problem) => new(new AclDefaults.Required(parent, problem));
     }
 
     internal void Forget()
@@ -53,37 +56,36 @@ internal sealed class AclChooser(ICoordinationClient client)
             _byAcl.Clear();
     }
 
-    private ChosenAcl? Recall(string key)
+    private Acl[]? Recall(string key)
     {
         lock (_byAcl)
             return _session == client.Session ? _byAcl.GetValueOrDefault(key) : null;
     }
 
-    private void Remember(string key, ChosenAcl chosen)
+    private void Remember(string key, Acl[] copy)
     {
         lock (_byAcl)
         {
             if (_session != client.Session || _byAcl.Count == MaxRemembered)
                 _byAcl.Clear();
             _session = client.Session;
-            _byAcl[key] = chosen;
+            _byAcl[key] = copy;
         }
     }
 
-    private async Task<(ChosenAcl Chosen, bool IsCertain)> TryCandidatesAsync(
-        IReadOnlyList<Acl> acl, string trial, bool isServerPath)
+    // The copy is empty if the client could use none.
+    private async Task<(Acl[] Copy, bool IsCertain)> TryCandidatesAsync(IReadOnlyList<Acl> acl, string trial, bool isServerPath)
     {
         // Servers would store a second entry for a login that has all permissions already.
         Acl[] owners = [.. acl.Where(static entry => entry is { Permissions: Permissions.All, Identity.Scheme: not "ip" })];
         bool? isOwner = owners.Length == 0 ? false : await IsUsableAsync(owners, trial, isServerPath).ConfigureAwait(false);
         if (isOwner == true)
-            return (ChosenAcl.Of(acl), true);
+            return ([.. acl], true);
         if (await IsValidAsync([.. acl, s_ownLogin], trial, isServerPath).ConfigureAwait(false))
-            return (ChosenAcl.Of([.. acl, s_ownLogin]), isOwner is not null);
+            return ([.. acl, s_ownLogin], isOwner is not null);
         bool? isUsable = await IsUsableAsync(acl, trial, isServerPath).ConfigureAwait(false);
-        return isUsable == true
-            ? (ChosenAcl.Of(acl), true)
-            : (new ChosenAcl(null, "this client has no login, and could not use znodes with its ACL"), isUsable is not null);
+        // A trial that has failed for another reason, such as a quota, leaves that error to the real create.
+        return (isUsable == false ? [] : [.. acl], isUsable is not null);
     }
 
     // A server validates an ACL before it looks for the znode. It rejects the scheme auth for a client without a login.

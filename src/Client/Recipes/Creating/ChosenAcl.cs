@@ -3,13 +3,12 @@ using Coordination.Protocol;
 namespace Coordination.Client.Recipes;
 
 /// <summary>The ACL that a recipe gives the children of a znode.</summary>
-/// <param name="Entries">The entries; null for open znodes.</param>
-/// <param name="Problem">Why the znodes are open although their parent is protected; otherwise null.</param>
-internal sealed record ChosenAcl(AclDefaults.Fallback? Entries, string? Problem)
+/// <param name="Entries">The entries, or a placeholder; null for open znodes.</param>
+internal sealed record ChosenAcl(IReadOnlyList<Acl>? Entries)
 {
-    internal static ChosenAcl Open { get; } = new(null, null);
+    internal static ChosenAcl Open { get; } = new(Entries: null);
 
-    internal static ChosenAcl Of(IEnumerable<Acl> entries) => new(new AclDefaults.Fallback([.. entries]), null);
+    internal static ChosenAcl Of(IEnumerable<Acl> entries) => new(new AclDefaults.Fallback([.. entries]));
 
     internal CreateOptions ApplyTo(CreateOptions options) => Entries is null ? options : options with { Acl = Entries };
 }

@@ -13,19 +13,14 @@ internal sealed class ParentAcls
     private readonly ICoordinationClient _client;
     private readonly Dictionary<string, Parent> _parents = new(StringComparer.Ordinal);
     private long _sweptAt;
-    private bool _hasWarned;
 
     private ParentAcls(ICoordinationClient client)
     {
         _client = client;
         Chooser = new AclChooser(client);
-        Warn = (parent, problem) => RecipeLog.Of(client).CreatesOpenZnodes(parent, problem);
     }
 
     internal AclChooser Chooser { get; }
-
-    /// <summary>Receives the first protected parent that gets an open child, and the reason.</summary>
-    internal Action<string, string> Warn { get; set; }
 
     internal static ParentAcls Of(ICoordinationClient client) => s_byClient.GetValue(client, static client => new(client));
 
@@ -56,32 +51,18 @@ internal sealed class ParentAcls
     internal async ValueTask<T> SendAsync<T>(string parent, Func<ChosenAcl, ValueTask<T>> send, CancellationToken cancellationToken)
     {
         var (choice, order) = Find(parent);
-        ChosenAcl acl;
         ValueTask<T> sending;
         // A caller can put elements without waiting for each one. The waiters of a task resume in any order, but not those of this.
         await order.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            acl = await choice.WaitAsync(cancellationToken).ConfigureAwait(false);
-            sending = send(acl);
+            sending = send(await choice.WaitAsync(cancellationToken).ConfigureAwait(false));
         }
         finally
         {
             order.Release();
         }
-        var result = await sending.ConfigureAwait(false);
-        WarnIfExposed(parent, acl);
-        return result;
-    }
-
-    /// <summary>Called after a create has succeeded, so that a client without access gets only the error.</summary>
-    internal void WarnIfExposed(string parent, ChosenAcl acl)
-    {
-        if (acl.Problem is null)
-            return;
-        bool hadWarned = Interlocked.Exchange(ref _hasWarned, true);
-        if (!hadWarned)
-            Warn(parent, acl.Problem);
+        return await sending.ConfigureAwait(false);
     }
 
     private (Task<ChosenAcl> Choice, SemaphoreSlim Order) Find(string path)

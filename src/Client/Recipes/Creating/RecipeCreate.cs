@@ -43,10 +43,7 @@ internal static class RecipeCreate
                 acls[other] = await parents.ReadAsync(other).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             source = distinct[0];
-            var results = await parents.SendAsync(source, SendWithAsync, cancellationToken).ConfigureAwait(false);
-            foreach (var (parent, acl) in acls)
-                parents.WarnIfExposed(parent, acl);
-            return results;
+            return await parents.SendAsync(source, SendWithAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (NoNodeException)
         {

@@ -186,8 +186,8 @@ public sealed class DistributedJobController
         {
             await Retry.DelayAsync(_client, Math.Min(conflicts, MaxDelayStep), cancellationToken).ConfigureAwait(false);
             var jobs = await Task.WhenAll(paths.Select(path => ReadAsync(path, known, cancellationToken))).ConfigureAwait(false);
-            acls ??= await Task.WhenAll(paths.Select(path => DerivedAcl.ForCommandAsync(
-                _client, path, new JobZnodes(_client, path).RecordPath, cancellationToken))).ConfigureAwait(false);
+            acls ??= await Task.WhenAll(paths.Select(path => DerivedAcl.ForCommandAsync(_client, path, cancellationToken)))
+                .ConfigureAwait(false);
             var transaction = _client.BeginTransaction();
             foreach (var (job, changed, readOnly) in jobs.Zip(change(jobs), acls))
             {

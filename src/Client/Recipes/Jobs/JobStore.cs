@@ -1,4 +1,5 @@
 using Coordination.Client.Diagnostics;
+using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
@@ -10,6 +11,8 @@ internal sealed class JobStore(DistributedJob job)
 
     // Keeps the transaction small after the number of kept results was reduced.
     private const int MaxDeletions = 100;
+
+    private volatile RecordOptions? _recordOptions;
 
     /// <inheritdoc cref="JobZnodes.ReadAsync"/>
     /// <remarks>Creates the job's znode if it is missing.</remarks>
@@ -39,7 +42,7 @@ internal sealed class JobStore(DistributedJob job)
             var children = await OptionalRead.ChildrenAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
             snapshot = snapshot with { Children = children };
         }
-        var readOnly = await DerivedAcl.ForInstanceAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
+        var readOnly = await FindRecordOptionsAsync(snapshot.Znode.Stat, cancellationToken).ConfigureAwait(false);
         var transaction = job.Client.BeginTransaction();
         job.Znodes.Write(transaction, snapshot, change, readOnly);
         if (change.Results.Count == 0)
@@ -84,4 +87,16 @@ internal sealed class JobStore(DistributedJob job)
 
         bool WasDropped(DateTimeOffset time) => before.Record.At(time)?.State == TickState.Dropped;
     }
+
+    // The Stat shows each change of the job's ACL, so a tick needs no further read.
+    private async Task<CreateOptions> FindRecordOptionsAsync(Stat stat, CancellationToken cancellationToken)
+    {
+        if (_recordOptions is { } known && (known.Czxid, known.Aversion) == (stat.Czxid, stat.Aversion))
+            return known.Options;
+        var options = await DerivedAcl.ForInstanceAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
+        _recordOptions = new RecordOptions(stat.Czxid, stat.Aversion, options);
+        return options;
+    }
+
+    private sealed record RecordOptions(long Czxid, int Aversion, CreateOptions Options);
 }

@@ -77,7 +77,6 @@ internal sealed class HoldCommand
         string name = scope.Arguments.GetValue(_name) ?? ClientNames.Instance.Replace(':', '/');
         var program = UserProgram.Find(scope.Arguments.GetValue(_program)!);
         var client = await scope.ConnectAsync();
-        InheritedAcl.WarnOfOpenZnodes(client);
         // After the loss of the lock, no other client acquires it before the program has been stopped.
         var delay = grace + GuardedProgram.MaxKillTime;
         return (_isElection

@@ -47,7 +47,6 @@ internal sealed class CronCommand
         if (options.DependsOn.Any(name => name == path || name == path[(path.LastIndexOf('/') + 1)..]))
             throw new ToolException(ExitCode.Usage, $"the job {path} depends on itself");
         var client = await WaitForServerAsync(scope);
-        InheritedAcl.WarnOfOpenZnodes(client);
         var job = new DistributedJob(client, path, schedule, options);
         try
         {
