@@ -41,13 +41,15 @@ public sealed class DataAclTests(Servers servers) : IDisposable
         client.KeepAlive(TimeSpan.FromSeconds(1));
         Assert.True((await client.CreateAsync("/taken", [], CreateMode.Ephemeral)).IsOk);
         string file = _files.Combine("interrupted.yaml");
-        await File.WriteAllTextAsync(file, "/stopped: {text: x, acl: [world:anyone:r]}\n/stopped/a: y\n/taken: z\n");
+        await File.WriteAllTextAsync(
+            file, "/stopped: {text: x, acl: [world:anyone:r]}\n/stopped/a: y\n/stopped/a/b: y\n/taken: z\n");
         var failed = await ToolRun.RunAsync(servers[server], "import", file);
         Expect(4, failed);
         Assert.Contains("have an additional entry", failed.Error);
         Assert.True((await client.DeleteAsync("/taken")).IsOk);
         Expect(0, await ToolRun.RunAsync(servers[server], "import", file));
         Assert.Equal(
-            "/stopped x world:anyone:Read\n/stopped/a y world:anyone:Read\n", await ReadAsync(servers[server], "/stopped"));
+            "/stopped x world:anyone:Read\n/stopped/a y world:anyone:Read\n/stopped/a/b y world:anyone:Read\n",
+            await ReadAsync(servers[server], "/stopped"));
     }
 }

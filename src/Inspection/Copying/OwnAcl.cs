@@ -30,6 +30,24 @@ internal static class OwnAcl
         }
     }
 
+    /// <summary>Whether an ACL is another one, followed by entries that <see cref="ReadAsync"/> gives this client.</summary>
+    public static async Task<bool> IsAddedAsync(
+        ICoordinationClient client, IReadOnlyList<Acl> acl, IReadOnlyList<Acl> original, CancellationToken cancellationToken)
+    {
+        if (acl.Count <= original.Count || !acl.Take(original.Count).SequenceEqual(original))
+            return false;
+        try
+        {
+            var identities = await client.WhoAmIAsync(cancellationToken);
+            return acl.Skip(original.Count).All(entry => entry.Permissions == Permissions.All && identities.Have(entry));
+        }
+        catch (CoordinationException exception) when (exception.Code == ErrorCode.Unimplemented)
+        {
+            // Before ZooKeeper 3.7, the entries cannot be told from those that an operator has added.
+            return false;
+        }
+    }
+
     private static async Task<bool> HasCredentialsAsync(
         ICoordinationClient client, string path, CancellationToken cancellationToken)
     {

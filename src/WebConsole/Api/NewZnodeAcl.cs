@@ -25,6 +25,31 @@ internal sealed class NewZnodeAcl(ConsoleRequest request, ICoordinationClient cl
         return nearest.ForParents(_named) ?? throw Failure(nearest);
     }
 
+    /// <summary>Checks that an existing znode has the ACL that the request names, on which the caller relies.</summary>
+    /// <exception cref="NoNodeException">The znode does not exist.</exception>
+    public async Task ExpectOnZnodeAsync()
+    {
+        if (_named is null)
+            return;
+        var present = (await client.GetAclAsync(request.Path, request.Token)).Entries;
+        IEnumerable<Identity> logins = _named.Any(IsForLogins)
+            ? (await client.WhoAmIAsync(request.Token)).Where(static identity => identity.Scheme != "ip")
+            : [];
+        bool isEqual = present.All(entry => _named.Any(named => Matches(named, entry)))
+            && _named.All(named => present.Any(entry => Matches(named, entry)));
+        if (!isEqual)
+        {
+            throw new ConsoleException(
+                StatusCodes.Status409Conflict,
+                $"{request.Path} exists with another ACL, so nothing was stored. Change its ACL, or omit {Parameter}.");
+        }
+
+        bool Matches(Acl named, Acl entry) =>
+            IsForLogins(named) ? named.Permissions == entry.Permissions && logins.Have(entry) : named == entry;
+    }
+
+    private static bool IsForLogins(Acl entry) => entry.Identity.Scheme == "auth";
+
     // The message does not repeat the entry, because it may contain a password.
     private static Acl Parse(string text) => AclEntryText.TryParse(text, out var entry) && !AclEntryText.HasPassword(entry.Identity)
         ? entry

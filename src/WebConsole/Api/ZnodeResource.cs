@@ -44,6 +44,7 @@ internal static class ZnodeResource
                 // A script sends this if its variable is not set. It can create an empty znode, but must erase no data.
                 if (json is null && request.Http.Request.HasJsonContentType())
                     throw ChangeCheck.Rejection("the JSON body is missing. To remove the data, send {\"data\": \"\"}");
+                await acl.ExpectOnZnodeAsync();
                 var stat = await request.Services.Audit.RecordAsync(
                     request, [(PlannedChange.SetData, request.Path)], () => SetAsync(request, client, data, condition ?? new()));
                 await WriteAsync(request, request.Path, new Znode(data, stat), Status200OK);
@@ -54,7 +55,8 @@ internal static class ZnodeResource
                 throw new ConsoleException(Status412PreconditionFailed, $"{request.Path} exists already.");
             }
             catch (CoordinationException e) when (
-                e is NodeExistsException or NoNodeException { Operation: "setData" } && condition is null && attempt < MaxAttempts)
+                e is NodeExistsException or NoNodeException { Operation: "setData" or "getACL" } && condition is null
+                && attempt < MaxAttempts)
             {
                 // Another client has created or deleted the znode meanwhile.
             }

@@ -26,6 +26,20 @@ public sealed class ZnodeApiTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Put_with_another_ACL_than_that_of_the_znode_stores_nothing()
+    {
+        var (api, root, _) = await BeginAsync();
+        (await api.PutAsync($"znodes{root}/open", "public")).Expect(201);
+        (await api.PutAsync($"znodes{root}/open?acl=auth::cdrwa", "secret")).Expect(409);
+        Assert.Equal("public", (await api.GetAsync($"znodes{root}/open"))["data"]);
+
+        (await api.PutAsync($"znodes{root}/own?acl=auth::cdrwa,world:anyone:r", "first")).Expect(201);
+        (await api.PutAsync($"znodes{root}/own?acl=world:anyone:r,auth::cdrwa", "second")).Expect(200);
+        (await api.PutAsync($"znodes{root}/own?acl=auth::cdrwa", "secret")).Expect(409);
+        Assert.Equal("second", (await api.GetAsync($"znodes{root}/own"))["data"]);
+    }
+
+    [Fact]
     public async Task New_znodes_get_the_ACL_of_their_parent_unless_the_request_names_one()
     {
         var (api, root, client) = await BeginAsync();

@@ -12,6 +12,8 @@ internal sealed class FileAcls(ICoordinationClient client, CancellationToken can
 {
     // The ACLs that the file names for parents.
     private readonly Dictionary<string, IReadOnlyList<Acl>> _named = [];
+    // The znodes to which an interrupted import has given an ACL of the file, and its own temporary entries.
+    private readonly HashSet<string> _interrupted = [];
     // What the children of each parent get. The key of the root is empty, because its parent has no path for the client.
     private readonly Dictionary<string, Task<Source>> _sources = [];
 
@@ -41,10 +43,10 @@ internal sealed class FileAcls(ICoordinationClient client, CancellationToken can
     /// <returns>The znodes of the file, with the ACLs that they get if they are new.</returns>
     /// <exception cref="ToolException">The ACL for a new znode cannot be copied.</exception>
     public static async Task<IAsyncEnumerable<ZnodeContent>> CompleteAsync(
-        ICoordinationClient client, ZnodeFile file, CancellationToken cancellationToken)
+        ICoordinationClient client, ZnodeFile file, int maxRequestLength, CancellationToken cancellationToken)
     {
         var acls = new FileAcls(client, cancellationToken);
-        if (!await acls.TryReadParentsAsync(file))
+        if (!await acls.TryReadParentsAsync(file, maxRequestLength))
             await acls.ExpectExistingAsync(file);
         return file.ReadAsync().Select(acls.Complete);
     }
@@ -52,7 +54,7 @@ internal sealed class FileAcls(ICoordinationClient client, CancellationToken can
     private static string KeyOf(string child) => Paths.Parent(child) ?? "";
 
     /// <returns>False if the ACL of a parent cannot be copied.</returns>
-    private async Task<bool> TryReadParentsAsync(ZnodeFile file)
+    private async Task<bool> TryReadParentsAsync(ZnodeFile file, int maxRequestLength)
     {
         var childByParent = new Dictionary<string, string>();
         await foreach (var znode in file.ReadAsync().WithCancellation(cancellationToken))
@@ -61,11 +63,31 @@ internal sealed class FileAcls(ICoordinationClient client, CancellationToken can
                 childByParent.TryAdd(KeyOf(znode.Path), znode.Path);
             else if (znode.HasChildren)
                 _named[znode.Path] = znode.Acl;
+            if (znode.InheritsAcl && (znode.HasChildren || znode.NeedsSeparateSet(maxRequestLength)))
+                await NoteIfInterruptedAsync(znode.Path);
         }
         bool isComplete = true;
         await foreach (var (_, source) in ReadAhead.SelectAsync(childByParent.Values, FindAsync))
             isComplete &= source.Parent.Entries is not null;
         return isComplete;
+    }
+
+    private async Task NoteIfInterruptedAsync(string path)
+    {
+        if (!_named.TryGetValue(KeyOf(path), out var inherited))
+            return;
+        try
+        {
+            var present = (await client.GetAclAsync(path, cancellationToken)).Entries;
+            if (!await OwnAcl.IsAddedAsync(client, present, inherited, cancellationToken))
+                return;
+            _named[path] = inherited;
+            _interrupted.Add(path);
+        }
+        catch (CoordinationException exception) when (exception is NoNodeException or AccessDeniedException)
+        {
+            // The temporary entries would allow this read.
+        }
     }
 
     // An existing znode keeps its ACL, and so needs no copy.
@@ -82,6 +104,8 @@ internal sealed class FileAcls(ICoordinationClient client, CancellationToken can
     {
         if (!znode.InheritsAcl)
             return znode;
+        if (_interrupted.Contains(znode.Path))
+            return znode with { Acl = _named[znode.Path], InheritsAcl = false };
         var (parent, isOfServer) = FindAsync(znode.Path).Result;
         return parent.Entries is { } acl ? znode with { Acl = acl, HasAclOfServer = isOfServer } : znode with { KeepsAcl = true };
     }

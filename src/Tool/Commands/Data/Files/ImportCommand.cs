@@ -35,7 +35,7 @@ internal sealed class ImportCommand
         using var file = await ZnodeFile.OpenAsync(name, scope);
         var client = await scope.ConnectAsync(isReadOnly: isDryRun);
         await file.ValidateAsync(client, scope.CancellationToken);
-        var znodes = await FileAcls.CompleteAsync(client, file, scope.CancellationToken);
+        var znodes = await FileAcls.CompleteAsync(client, file, scope.MaxRequestLength, scope.CancellationToken);
         var surplus = new SurplusZnodes(client);
         if (withDeletion)
             await file.FindSurplusAsync(surplus, scope.CancellationToken);
@@ -73,7 +73,7 @@ internal static class DiffCommand
         var client = await scope.ConnectAsync(isReadOnly: true);
         var surplus = new SurplusZnodes(client);
         await file.FindSurplusAsync(surplus, scope.CancellationToken);
-        var znodes = await FileAcls.CompleteAsync(client, file, scope.CancellationToken);
+        var znodes = await FileAcls.CompleteAsync(client, file, scope.MaxRequestLength, scope.CancellationToken);
         var changes = new TreeComparison(client, newRoot: null).CompareAsync(znodes, scope.CancellationToken);
         return await ChangeList.WriteAsync(scope, changes, surplus.Paths) == 0 ? ExitCode.Success : ExitCode.ConditionFailed;
     }
