@@ -63,6 +63,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
         ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
         ("watch the users file", Do(() => mode.Options.Sasl.Reloader?.Start(Get<SiloTasks>()))),
+        ("watch the console's users", Do(() => mode.Options.Console.Users.Reloader?.Start(Get<SiloTasks>()))),
         ("end the switch in place", Do(() => mode.Replaced?.BeginService())),
         // Before the ports, so that a tool that waits for them finds the file.
         ("write the file of the local superuser", Do(() => Get<LocalSuperuser>().WriteFile())),

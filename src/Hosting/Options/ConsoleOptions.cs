@@ -16,8 +16,8 @@ internal sealed record ConsoleOptions
     /// <summary>The path below which a proxy serves the console, without a final slash; empty if there is none.</summary>
     public string PathPrefix { get; init; } = "";
 
-    /// <summary>The passwords of the users in <c>--console-users-file</c>, by user.</summary>
-    public required IReadOnlyDictionary<string, string> Passwords { get; init; }
+    /// <summary>The users in <c>--console-users-file</c>.</summary>
+    public required ConsoleUsers Users { get; init; }
 
     public required IReadOnlySet<string> ReadOnlyUsers { get; init; }
 
@@ -37,7 +37,7 @@ internal sealed record ConsoleOptions
             AllowsRemote = isRequested,
             AllowsAnonymousRead = KnownOptions.ConsoleAnonymousRead.Read(values),
             PathPrefix = KnownOptions.ConsolePathPrefix.Read(values),
-            Passwords = SecurityOptionsReader.Passwords(KnownOptions.ConsoleUsersFile, values),
+            Users = SecurityOptionsReader.ReadConsoleUsers(values),
             ReadOnlyUsers = KnownOptions.ConsoleReadOnly.Read(values),
             HasOrleansDashboard = KnownOptions.OrleansDashboard.Read(values),
             Tls = TlsOptionsReader.ReadForHttp(values),
@@ -57,7 +57,7 @@ internal sealed record ConsoleOptions
                 "--console-anonymous-read is true, but the silo requires clients to authenticate; remove the option and log in");
         }
         // A misspelled name would leave the user with the right to write. Any name can be that of a certificate.
-        var unknown = ReadOnlyUsers.Except(Passwords.Keys).Except(options.SaslPasswords.Select(static user => user.Key))
+        var unknown = ReadOnlyUsers.Except(Users.Names).Except(options.SaslPasswords.Select(static user => user.Key))
             .Except([options.SuperDigest?.Split(':')[0]]);
         if (Tls?.Trust is null && unknown.FirstOrDefault() is { } name)
             throw new OptionException(

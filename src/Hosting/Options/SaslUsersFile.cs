@@ -6,14 +6,13 @@ namespace Coordination.Hosting.Options;
 /// <c>#</c> are ignored.</summary>
 internal static class SaslUsersFile
 {
-    /// <summary>Parses the users of a console. Each has only one password, because its digest identity depends on it.</summary>
-    /// <returns>The password of each user.</returns>
+    /// <summary>Parses the users of a console at its start.</summary>
     /// <exception cref="FormatException">The text is invalid, or contains no users.</exception>
-    public static IReadOnlyDictionary<string, string> Parse(string text)
+    public static ILookup<string, string> Parse(string text)
     {
         var (passwords, jaas) = Parse(text, allowsSecondPassword: false);
         ExpectUsers(passwords, jaas);
-        return passwords.ToDictionary(static user => user.Key, static user => user.Single());
+        return passwords;
     }
 
     /// <returns>The passwords by user, and the JAAS file if the text is one.</returns>
@@ -32,7 +31,8 @@ internal static class SaslUsersFile
             throw new FormatException("the file contains no users");
     }
 
-    private static (ILookup<string, string> Passwords, JaasFile? Jaas) Parse(string text, bool allowsSecondPassword)
+    /// <inheritdoc cref="ParseWithJaas"/>
+    public static (ILookup<string, string> Passwords, JaasFile? Jaas) Parse(string text, bool allowsSecondPassword)
     {
         text = text.ReplaceLineEndings("\n");
         var jaas = JaasFile.IsJaas(text) ? JaasFile.Parse(text) : null;

@@ -46,17 +46,16 @@ internal static class SecurityOptionsReader
         return KnownOptions.SessionRequireClientSaslAuth.Read(values) ? [AuthenticationScheme.Sasl] : schemes;
     }
 
-    public static IReadOnlyDictionary<string, string> Passwords(Option file, IConfiguration values)
+    public static ConsoleUsers ReadConsoleUsers(IConfiguration values)
     {
-        if (file.Text(values) is not { } path)
-            return new Dictionary<string, string>();
+        string? path = KnownOptions.ConsoleUsersFile.Text(values);
         try
         {
-            return SaslUsersFile.Parse(TextFile.Read(path));
+            return new ConsoleUsers(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
-            throw new OptionException($"cannot read {file} {path}: {e.Message}");
+            throw new OptionException($"cannot read {KnownOptions.ConsoleUsersFile} {path}: {e.Message}");
         }
     }
 

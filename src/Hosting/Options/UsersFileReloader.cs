@@ -4,8 +4,8 @@ using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Hosting.Options;
 
-/// <summary>Replaces the SASL users when <c>--sasl-users-file</c> changes. While the file is invalid or missing, the last valid
-/// users remain, also across a restart of the silo within its process.</summary>
+/// <summary>Replaces the SASL users, or those of a console, when their file changes. While the file is invalid or missing, the last
+/// valid users remain, also across a restart of the silo within its process.</summary>
 /// <remarks>It compares the text, because the time and length of a symbolic link stay the same when Kubernetes updates a Secret,
 /// and network file systems send no notifications.</remarks>
 /// <param name="path">The file.</param>
@@ -20,18 +20,24 @@ internal sealed partial class UsersFileReloader(string path, string firstText, S
     private string _applied = firstText;
     private Reading _previous = new(firstText, null);
 
+    /// <summary>Whether each user has one password, and the last user can be removed. No client depends on such users.</summary>
+    public bool IsOfConsole { get; init; }
+
     /// <summary>Checks the file until the silo stops.</summary>
-    public void Start(SiloTasks tasks) => tasks.Run(async cancellationToken =>
+    public void Start(SiloTasks tasks) => tasks.Run(cancellationToken => RunAsync(
+        tasks.Get<BackgroundTasks>().Get(IsOfConsole ? "reading of the console's users" : TaskName),
+        tasks.Get<ILogger<UsersFileReloader>>(), tasks.Get<TimeProvider>(), cancellationToken));
+
+    /// <summary>Checks the file until it is cancelled.</summary>
+    public async Task RunAsync(BackgroundTask task, ILogger logger, TimeProvider time, CancellationToken cancellationToken)
     {
-        var task = tasks.Get<BackgroundTasks>().Get(TaskName);
-        var logger = tasks.Get<ILogger<UsersFileReloader>>();
         while (true)
         {
             task.Progressed(_interval);
             Check(task, logger);
-            await Task.Delay(_interval, tasks.Get<TimeProvider>(), cancellationToken);
+            await Task.Delay(_interval, time, cancellationToken);
         }
-    });
+    }
 
     /// <summary>Reads the file. A result counts only if the previous check had the same one, because a file that is being written
     /// can be valid and still lack users.</summary>
@@ -71,9 +77,9 @@ internal sealed partial class UsersFileReloader(string path, string firstText, S
     {
         try
         {
-            var (passwords, jaas) = SaslUsersFile.ParseWithJaas(text);
+            var (passwords, jaas) = SaslUsersFile.Parse(text, allowsSecondPassword: !IsOfConsole);
             // The file of an ensemble can have only the logins between its servers.
-            if (users.Passwords.Count > 0)
+            if (users.Passwords.Count > 0 && !IsOfConsole)
                 SaslUsersFile.ExpectUsers(passwords, jaas);
             if (jaas is null && text != _applied && IsCutOff(text))
                 return "the last line seems to be cut off: if it is complete, end it with a line break";

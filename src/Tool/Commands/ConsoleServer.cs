@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Coordination.Hosting.Options;
+using Coordination.Storage;
 using Coordination.Tool.Commands.Operating;
 using Coordination.Tool.Connecting;
 using Coordination.WebConsole;
@@ -27,13 +28,13 @@ internal static class ConsoleServer
         var options = ConnectionOptions.Read(arguments);
         bool allowsAnonymousRead = command.ReadAnonymousRead(arguments, options.Tls?.ClientCertificateContext is not null);
         string password = RandomNumberGenerator.GetHexString(24, lowercase: true);
-        var passwords = ReadPasswords(arguments.GetValue(command.UsersFile));
+        var fileUsers = ReadUsers(arguments.GetValue(command.UsersFile));
         var readOnly = (arguments.GetValue(command.ReadOnly) ?? "")
             .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
         // A misspelled name would leave the user with the right to write.
-        if (readOnly.Except(passwords.Keys).FirstOrDefault() is { } unknown)
+        if (readOnly.Except(fileUsers.Names).FirstOrDefault() is { } unknown)
             throw new ToolException(ExitCode.Usage, $"--read-only contains {unknown}, who is not in --users-file");
-        var users = new RemoteUsers(options, password, passwords, readOnly);
+        var users = new RemoteUsers(options, password, fileUsers.FindPassword, readOnly);
         // Reports wrong servers and credentials now, instead of on the first page.
         await (await scope.ConnectAsync(isReadOnly: true)).DisposeAsync();
 
@@ -65,16 +66,19 @@ internal static class ConsoleServer
             }
             Console.WriteLine($"The console for {options.ConnectionString} is at {app.Urls.First()}{prefix}/");
             Console.WriteLine($"To use the identities of this command, log in as {RemoteUsers.OperatorName}: {password}");
-            await Task.Delay(Timeout.Infinite, scope.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var reading = new BackgroundTask(UsersFileReloader.TaskName, TimeProvider.System);
+            var running = fileUsers.Reloader?.RunAsync(reading, app.Logger, TimeProvider.System, scope.CancellationToken)
+                ?? Task.Delay(Timeout.Infinite, scope.CancellationToken);
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await app.StopAsync(s_stopTimeout);
     }
 
-    private static IReadOnlyDictionary<string, string> ReadPasswords(string? file)
+    private static ConsoleUsers ReadUsers(string? file)
     {
         try
         {
-            return file is null ? new Dictionary<string, string>() : SaslUsersFile.Parse(TextFile.Read(file));
+            return new ConsoleUsers(file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)
         {

@@ -7,10 +7,10 @@ namespace Coordination.WebConsole.Servers;
 /// the superuser, whom the server verifies.</summary>
 /// <param name="options">The options of the operator's client.</param>
 /// <param name="operatorPassword">The password of <see cref="OperatorName"/>.</param>
-/// <param name="passwords">The passwords of digest users.</param>
+/// <param name="findPassword">Finds the present password of a digest user.</param>
 /// <param name="readOnly">The names of the users who may only read.</param>
 internal sealed class RemoteUsers(
-    CoordinationClientOptions options, string operatorPassword, IReadOnlyDictionary<string, string> passwords,
+    CoordinationClientOptions options, string operatorPassword, Func<string, string?> findPassword,
     IReadOnlySet<string> readOnly) : IUserDirectory
 {
     public const string OperatorName = "operator";
@@ -50,7 +50,7 @@ internal sealed class RemoteUsers(
 
     public IEnumerable<ConsoleUser> Find(string scheme, string name) =>
         (scheme, name) == (Operator, OperatorName) ? [Create(scheme, name, operatorPassword)]
-        : scheme == Digest && passwords.TryGetValue(name, out string? password) ? [Create(scheme, name, password)]
+        : scheme == Digest && findPassword(name) is { } password ? [Create(scheme, name, password)]
         : _verified.TryGetValue((scheme, name), out var verified) ? [verified]
         : [];
 

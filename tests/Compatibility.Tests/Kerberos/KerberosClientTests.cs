@@ -144,7 +144,7 @@ public sealed class KerberosClientTests(Kdc kdc)
     public void Visitors_of_the_console_do_not_get_the_principal_of_its_operator()
     {
         var options = new CoordinationClientOptions { ConnectionString = "localhost", Kerberos = new() };
-        var users = new RemoteUsers(options, "secret", new Dictionary<string, string>(), new HashSet<string>());
+        var users = new RemoteUsers(options, "secret", static _ => null, new HashSet<string>());
         Assert.Null(users.OptionsFor(null).Kerberos);
     }
 

@@ -28,7 +28,7 @@ public sealed class SaslUsersFileTests
         using var directory = new TemporaryDirectory();
         string lines = $"# who may log in{lineEnd}anna:grün:weiß{lineEnd}bert:b{lineEnd}";
         await File.WriteAllTextAsync(directory.Combine("users"), lines, Encoding.GetEncoding(encoding));
-        var users = SaslUsersFile.Parse(TextFile.Read(directory.Combine("users")));
+        var users = Parse(TextFile.Read(directory.Combine("users")));
         Assert.Equal(("grün:weiß", "b"), (users["anna"], users["bert"]));
     }
 
@@ -77,5 +77,6 @@ public sealed class SaslUsersFileTests
     public void User_of_the_console_has_only_one_password() =>
         Assert.Equal("line 2: duplicate user anna", Assert.Throws<FormatException>(() => Parse("anna:a\nanna:b\n")).Message);
 
-    private static IReadOnlyDictionary<string, string> Parse(string text) => SaslUsersFile.Parse(text);
+    private static Dictionary<string, string> Parse(string text) =>
+        SaslUsersFile.Parse(text).ToDictionary(static user => user.Key, static user => user.Single());
 }

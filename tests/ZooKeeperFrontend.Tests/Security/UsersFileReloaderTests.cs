@@ -23,6 +23,21 @@ public sealed class UsersFileReloaderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [InlineData("anna:new\n", "new")]
+    [InlineData("# no users\n", null)]
+    public void Console_loses_a_removed_user(string text, string? password)
+    {
+        File.WriteAllText(UsersFile, First);
+        var users = new ConsoleUsers(UsersFile);
+
+        File.WriteAllText(UsersFile, text);
+        users.Reloader!.Check(_task, NullLogger.Instance);
+        users.Reloader.Check(_task, NullLogger.Instance);
+
+        Assert.Equal((password, null), (users.FindPassword("anna"), users.FindPassword("bert")));
+    }
+
+    [Theory]
     [InlineData("anna:old\nbert:secret\nanna:new\n", "anna:old\nanna:new\nbert:secret\n")]
     [InlineData("anna:old\r\nanna:new", "anna:old\nanna:new\n")]
     [InlineData("anna:old", "anna:old\n")]

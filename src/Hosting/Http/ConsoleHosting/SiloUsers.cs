@@ -37,7 +37,7 @@ internal sealed class SiloUsers(SiloOptions options, LocalSuperuser local, Conso
     {
         AuthenticationScheme.Super when options.SuperDigest is { } digest && digest.Split(':')[0] == name =>
             [Create(scheme, name, digest, [new Identity(AuthenticationScheme.Digest, digest), _super])],
-        AuthenticationScheme.Digest when options.Console.Passwords.TryGetValue(name, out string? password) =>
+        AuthenticationScheme.Digest when options.Console.Users.FindPassword(name) is { } password =>
             [Create(scheme, name, password, [DigestOf(name, password)])],
         AuthenticationScheme.Sasl => options.SaslPasswords[name].Select(password => Create(
             scheme, name, password, SecurityOptionsReader.SaslRights(options).IdentitiesOf(name))),
