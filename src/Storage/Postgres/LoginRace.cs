@@ -112,7 +112,7 @@ internal readonly record struct Login(NpgsqlConnection Connection, NpgsqlDataSou
             {
             }
             catch (NpgsqlException failure) when (
-                failure is PostgresException or { InnerException: AuthenticationException }
+                failure is PostgresException or { InnerException: AuthenticationException or NpgsqlException }
                 && PostgresTls.FindRejection(source) is { } rejection)
             {
                 throw rejection;

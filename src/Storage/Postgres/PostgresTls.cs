@@ -60,7 +60,27 @@ internal static class PostgresTls
             settings.SslMode = SslMode.Require;
         builder.UseSslClientAuthenticationOptionsCallback(options => options.RemoteCertificateValidationCallback =
             (_, certificate, chain, errors) => check.Accepts(options.TargetHost, certificate, chain, errors));
+        if (settings.SslMode is SslMode.Prefer or SslMode.Allow)
+            WithholdPassword(builder, check);
         return check;
+    }
+
+    // The attempt without TLS logs in before its initializer runs, and an impostor would ask for the plain password.
+    private static void WithholdPassword(NpgsqlDataSourceBuilder builder, ServerCheck check)
+    {
+        var settings = builder.ConnectionStringBuilder;
+        // Npgsql allows no provider beside this setting.
+        if (settings.Passfile is not null)
+        {
+            settings.SslMode = SslMode.Require;
+            return;
+        }
+        string? password = settings.Password;
+        settings.Password = null;
+        builder.UsePasswordProvider(_ => Provide(), (_, _) => ValueTask.FromResult(Provide()));
+
+        // For null, Npgsql continues with PGPASSWORD and the default file.
+        string Provide() => check.Rejection is { } rejection ? throw rejection : password!;
     }
 
     private sealed record ServerCheck(string Roots, bool ChecksName, bool ChecksRevocation)

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Storage.Addresses;
 using Coordination.Storage.Postgres;
+using Npgsql;
 
 namespace Coordination.Storage.Tests.Postgres;
 
@@ -36,6 +37,7 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
     [InlineData(Certified, "sslpassword=unneeded", "PGSSLCERT=~/client.crt PGSSLKEY=~/client.key")]
     [InlineData(Certified, "sslpassword=secret", "postgresql.crt<client.crt postgresql.key<encrypted.key")]
     [InlineData(Scram, "channel_binding=require&sslmode=verify-full&sslrootcert=~/right.crt", "")]
+    [InlineData(Scram, "sslmode=prefer&sslrootcert=~/right.crt", "")]
     [InlineData("coordination@%2Ftmp", "host=SOCKETS&sslmode=verify-full", "")]
     public async Task Both_connect(string login, string parameters, string environment) =>
         Assert.Equal((true, null), await ConnectAsync(login, parameters, environment));
@@ -76,8 +78,24 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
     [InlineData(Anyone, "sslmode=require&sslrootcert=~/missing.crt", "", "missing.crt")]
     // psql connects again without TLS.
     [InlineData("coordination@127.0.0.1", "sslmode=prefer&sslrootcert=~/wrong.crt", "", NotTrusted)]
+    [InlineData("either:secret@127.0.0.1", "sslmode=prefer&sslrootcert=~/wrong.crt", "", NotTrusted)]
     public Task Error_names_the_cause_if_only_psql_connects(string login, string parameters, string environment, string cause) =>
         ExpectFailureAsync(login, parameters, environment, doesPsqlConnect: true, cause);
+
+    [Theory]
+    [InlineData("right.crt", true)]
+    [InlineData("wrong.crt", false)]
+    public async Task Server_gets_no_password_after_its_certificate_was_rejected(string roots, bool isAccepted)
+    {
+        string address = $"postgresql://either:wrong@127.0.0.1:{server.Database.Port}/?sslrootcert={server.Files.Combine(roots)}";
+        var settings = LibpqParameters.Translate(DatabaseUrl.Split(address), static _ => null);
+        await using var source = PostgresTls.Build(new NpgsqlDataSourceBuilder(settings.ConnectionString), initialize: null);
+
+        var failure = await Assert.ThrowsAnyAsync<NpgsqlException>(() => source.OpenConnectionAsync().AsTask());
+
+        // Only a server that has received the password can find it wrong.
+        Assert.Equal(isAccepted, $"{failure}".Contains(PostgresErrorCodes.InvalidPassword, StringComparison.Ordinal));
+    }
 
     private async Task ExpectFailureAsync(string login, string parameters, string environment, bool doesPsqlConnect, string cause)
     {
@@ -144,7 +162,7 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
             Sockets = await Database.QueryAsync("SHOW unix_socket_directories");
             await Database.QueryAsync(
                 "CREATE ROLE anyone LOGIN", "CREATE ROLE plain LOGIN", "CREATE ROLE certified LOGIN",
-                "CREATE ROLE scram LOGIN PASSWORD 'secret'");
+                "CREATE ROLE scram LOGIN PASSWORD 'secret'", "CREATE ROLE either LOGIN PASSWORD 'secret'");
             await WriteOnServerAsync("server.crt", certificate.ExportCertificatePem());
             await WriteOnServerAsync("server.key", certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
             await WriteOnServerAsync("clients.crt", right.Pem);
@@ -157,6 +175,7 @@ public sealed class PostgresTlsTests(PostgresTlsTests.Server server) : IClassFix
                 hostssl all anyone all trust
                 hostssl all certified all cert
                 hostssl all scram all scram-sha-256
+                host all either all password
                 """);
             await Database.SetAsync("ssl_max_protocol_version", "TLSv1.2");
         }
