@@ -70,6 +70,10 @@ internal static class ZnodePath
         || path.SequenceEqual("/zookeeper/config"u8)
         || path.SequenceEqual("/zookeeper/extensions"u8);
 
+    /// <summary>Whether a znode tells clients about the silos, so that its ACL lets all of them read, and none write.</summary>
+    public static bool IsAlwaysReadable(ReadOnlySpan<byte> path) =>
+        path.SequenceEqual("/zookeeper/extensions"u8) || IsAtOrBelow(path, "/zookeeper/orleans"u8);
+
     /// <summary>Adds a sequential suffix, formatted as by Java's <c>"%010d"</c>.</summary>
     public static byte[] WithSequence(ReadOnlySpan<byte> path, int sequence)
     {

@@ -127,6 +127,14 @@ internal static class Handshake
             throw new AuthenticationFailedException(
                 "connect", "a server that requires a login", ServerError.ToException(header.Error, "connect", null));
         }
+        // A session without the extensions of its server would lose the protection of repeated writes.
+        if (header.Error is not (ErrorCode.Ok or ErrorCode.NoNode))
+        {
+            var failure = ServerError.ToException(header.Error, "getData", ExtensionList.Path);
+            throw header.Error == ErrorCode.NoAuth
+                ? new AuthenticationFailedException("connect", $"an ACL of {ExtensionList.Path} that hides it", failure)
+                : new MalformedRecordException(failure.Message);
+        }
         extensions = ServerExtensions.Read(header.Error, ref reader);
         return true;
     }

@@ -64,7 +64,7 @@ internal sealed class ExtensionsRequest : PendingRequest<ServerExtensions>
         buffer.WriteBool(false);
     }
 
-    // Any error means that there are no extensions.
+    // After an error, the session keeps the extensions that its handshake has found.
     internal override bool IsResult(ErrorCode error) => true;
 
     protected override ServerExtensions Read(ErrorCode error, ref JuteReader body) => ServerExtensions.Read(error, ref body);

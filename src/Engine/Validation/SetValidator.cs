@@ -53,6 +53,9 @@ internal sealed class SetValidator(ValidationContext context)
             return ErrorCode.NoAuth;
         if (!ValidationContext.IsExpected(set.Version, znode.Aversion))
             return ErrorCode.BadVersion;
+        // A recursive change of the root's ACL must succeed as on ZooKeeper, which lacks these znodes. But all clients need them.
+        if (ZnodePath.IsAlwaysReadable(set.Path))
+            acls = [Acl.ReadOnly];
         byte[] encodedAcl = AclTable.Encode(acls);
         // Even a shorter ACL takes memory, because other znodes may share the old one.
         if ((encodedAcl.Length > 0 && !context.MayGrow(caller, set.Path, 0, encodedAcl.Length, znode.EphemeralOwner != 0))
