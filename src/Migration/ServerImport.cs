@@ -57,6 +57,9 @@ internal sealed class ServerImport
     /// <summary>The content, whose changes can be read once.</summary>
     public RestoredContent Content { get; }
 
+    /// <summary>Receives the reason if other servers may have later writes. If it throws, the content stays incomplete.</summary>
+    public Action<string>? OnMinority { get; init; }
+
     public int SessionCount => _sessions.Length;
 
     /// <summary>The number of znodes that were read.</summary>
@@ -187,5 +190,8 @@ internal sealed class ServerImport
             ? new() { [ImportedCopy.FollowerCounter] = 1 }
             : new() { [ImportedCopy.ZxidCounter] = _server.LastZxid };
         yield return Delta(state, batch, new Dictionary<long, SessionRecord?>(), counters);
+        // Only the whole tree shows how many voters the ensemble has.
+        if (_folders?.GetMinorityWarning(_voters) is { } minority)
+            OnMinority?.Invoke(minority);
     }
 }

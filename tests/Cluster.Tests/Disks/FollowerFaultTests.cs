@@ -71,7 +71,7 @@ public sealed class FollowerFaultTests : IDisposable
 
     private async Task AssertTakeoverFailsAsync(SiloProcess silo, string path)
     {
-        var takeover = await ToolRun.RunAsync(silo.HostAndPort, "migrate", "takeover");
+        var takeover = await ToolRun.RunAsync(silo.HostAndPort, "migrate", "takeover", "--accept-loss");
         await AssertExitsAsync(silo, path);
         Assert.Equal("", takeover.Text);
         Assert.Contains("the silo may have taken over. Repeat the command", takeover.Error);

@@ -134,6 +134,8 @@ public sealed class EnsembleTests : IDisposable
         server.Create("/b");
         Write(_second, server, epoch: 1);
         using var data = new TemporaryDirectory();
+        var ofOne = await Migrate.ExpectAsync(1, null, "import", _first.Path, "--data-dir", data.Path);
+        Assert.Contains("--accept-loss", ofOne.Error);
         await Migrate.ExpectAsync(0, null, "import", _first.Path, _second.Path, "--data-dir", data.Path);
 
         await Migrate.ExpectAsync(0, null, "verify", _first.Path, _second.Path, "--data-dir", data.Path);

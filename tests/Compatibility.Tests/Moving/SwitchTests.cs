@@ -259,7 +259,8 @@ public sealed partial class SwitchTests
         server.LaunchSiloInPlace();
         Assert.Equal(1, await server.WaitForExitAsync(Wait.Timeout));
         Assert.Contains("run 'coordination migrate import'", server.Output);
-        await Migrate.ExpectAsync(0, null, "import", server.DataDirectory, "--data-dir", FolderOf(server), Discard);
+        string[] import = ["import", server.DataDirectory, "--data-dir", FolderOf(server), Discard];
+        await Migrate.ExpectAsync(0, null, [.. import, "--accept-loss"]);
         server.LaunchAgain();
         await ExpectZnodesAsync(server, "/lock");
     }

@@ -45,6 +45,7 @@ public sealed class TakeoverTests : IAsyncLifetime
             address.Redirect(silo.ClientEndPoint);
         // The silo has a configured superuser too. With a login of its own, the tool does not use the file.
         await Migrate.ExpectAsync(5, silo, "takeover", "--digest", "application:secret");
+        Assert.Contains("--accept-loss", (await Migrate.ExpectAsync(1, silo, "takeover")).Error);
         await Migrate.ExpectAsync(0, silo, ["takeover", .. _ensemble.Folders]);
 
         await using var moved = await Migrate.MoveAsync(writer, silo);

@@ -119,7 +119,7 @@ public sealed class ZooKeeperLockTests : IDisposable
 
         Assert.Matches("lacks all writes since that switch.*ensemble recover.*--discard-writes-since-switch", error);
         Assert.False(Directory.Exists(target.Combine("data")));
-        await Migrate.ExpectAsync(0, null, [.. import, "--discard-writes-since-switch"]);
+        await Migrate.ExpectAsync(0, null, [.. import, "--discard-writes-since-switch", "--accept-loss"]);
     }
 
     [Fact]

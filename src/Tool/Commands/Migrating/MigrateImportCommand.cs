@@ -12,6 +12,7 @@ internal sealed class MigrateImportCommand
 {
     private readonly FolderArguments _folders = new(ArgumentArity.OneOrMore);
     private readonly StoreOptions _store = new("create this data folder", "fill this PostgreSQL database");
+    private readonly AcceptLossOption _acceptsLoss = new();
 
     private readonly Option<bool> _discards = new("--discard-writes-since-switch")
     {
@@ -24,6 +25,7 @@ internal sealed class MigrateImportCommand
         var command = new Command("import", "Create a service from the files of a stopped ZooKeeper server.");
         import._folders.AddTo(command);
         command.Options.Add(import._discards);
+        command.Options.Add(import._acceptsLoss);
         import._store.AddTo(command);
         BackupCommands.SetAction(command, import.RunAsync);
         return command;
@@ -40,7 +42,10 @@ internal sealed class MigrateImportCommand
         var folders = new ZooKeeperFolders(servers);
         using var server = folders.LoadLatest(scope.CancellationToken);
         _folders.AcceptData.Check(scope.Arguments, server.Gaps);
-        var import = new ServerImport(folders, server, DateTimeOffset.UtcNow);
+        var import = new ServerImport(folders, server, DateTimeOffset.UtcNow)
+        {
+            OnMinority = minority => _acceptsLoss.Expect(scope.Arguments, minority),
+        };
         await StoreFiles.CreateAsync(target, import.Content, "znodes imported", scope.CancellationToken);
         var result = new MigrationResult(scope);
         foreach (string warning in import.FindWarnings())

@@ -4,6 +4,7 @@ using Coordination.Client;
 using Coordination.Inspection.Control;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
+using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
@@ -17,12 +18,14 @@ internal sealed class MigrateTakeoverCommand
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(200);
 
     private readonly FolderArguments _folders = new(ArgumentArity.ZeroOrMore);
+    private readonly AcceptLossOption _acceptsLoss = new();
 
     public static Command Create()
     {
         var takeover = new MigrateTakeoverCommand();
         var command = new Command("takeover", "Let the silo at --servers accept writes, after the ensemble that it follows has stopped.");
         takeover._folders.AddTo(command);
+        command.Options.Add(takeover._acceptsLoss);
         CommandScope.SetAction(command, takeover.RunAsync);
         return command;
     }
@@ -43,8 +46,7 @@ internal sealed class MigrateTakeoverCommand
         else
         {
             // The files are complete only when the servers have stopped.
-            if (_folders.AreGiven(scope.Arguments))
-                status = await SendWhenStoppedAsync(scope, client, FollowerCommand.Probe);
+            status = await SendWhenStoppedAsync(scope, client, FollowerCommand.Probe);
             var missing = ReadMissing(scope, status, result);
             foreach (var (i, chunk) in missing.Encoded.Chunk(ChunkLength).Index())
                 await new FollowerRequest(FollowerCommand.AddMissing, i * ChunkLength, chunk)
@@ -78,12 +80,18 @@ internal sealed class MigrateTakeoverCommand
     {
         if (_folders.Open(scope.Arguments) is not { Length: > 0 } servers)
         {
-            result.Warn("without the folders of the servers, it is not verified that the silo has received their last writes");
+            ReportDanger("the silo may lack the last writes of the servers: name the folders of a majority");
             return new MissingTransactions([], 0);
         }
         var folders = new ZooKeeperFolders(servers);
         if (folders.GetMinorityWarning(status.Servers) is { } warning)
-            result.Warn(warning);
+            ReportDanger(warning);
         return MissingTransactions.Read(folders, status, scope.CancellationToken);
+
+        void ReportDanger(string danger)
+        {
+            _acceptsLoss.Expect(scope.Arguments, danger);
+            result.Warn(danger);
+        }
     }
 }
