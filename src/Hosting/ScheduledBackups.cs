@@ -48,7 +48,7 @@ internal sealed partial class ScheduledBackups(
         if (settings.ChangeInterval is null)
             return;
         silo.Run(silo.Get<ContinuousBackup>().WriteAsync);
-        if (settings.CopiesChanges)
+        if (settings.HasProgram)
             silo.Run(silo.Get<ContinuousBackup>().CopyAsync);
     }
 
@@ -193,9 +193,6 @@ internal sealed partial class ScheduledBackups(
 internal sealed record BackupSchedule(TimeSpan Interval, int Kept, TimeSpan? ChangeInterval, bool HasProgram)
 {
     private static readonly TimeSpan _maxPoll = TimeSpan.FromSeconds(10);
-
-    /// <summary>Whether the program also receives the change files.</summary>
-    public bool CopiesChanges { get; init; }
 
     /// <summary>The time between two backups if a chain needs a new one.</summary>
     public TimeSpan ShortestInterval => ChangeInterval < Interval ? ChangeInterval.Value : Interval;

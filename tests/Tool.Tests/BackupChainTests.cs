@@ -124,25 +124,19 @@ public sealed class BackupChainTests : IDisposable
         Assert.Equal(60, await ReadMetricAsync("backup_changes_interval_seconds"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Change_files_are_written_by_default_but_not_passed_to_the_program(bool hasProgram)
+    [Fact]
+    public async Task Change_files_are_written_by_default()
     {
         string local = _files.Combine("local");
-        await using var silo = await BackupSilo.StartProcessAsync(hasProgram ? Prepare() : ["--backup-dir", local]);
+        await using var silo = await BackupSilo.StartProcessAsync(["--backup-dir", local]);
         await CreateAsync(silo.HostAndPort, "/shop");
-        await silo.ExpectOutputAsync(hasProgram ? "The backup program has succeeded" : "Wrote the backup");
+        await silo.ExpectOutputAsync("Wrote the backup");
         await CreateAsync(silo.HostAndPort, "/shop/last");
-        string findings = await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout);
-        Assert.Equal(hasProgram, findings.Contains("--backup-program receives no change files"));
 
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
 
         Assert.DoesNotContain("can lack the writes", silo.Output);
         Assert.Contains(": 7 znodes", (await RunAsync(0, "", "verify", local)).Text);
-        if (hasProgram)
-            Assert.EndsWith(".backup", Assert.Single(Copies("*")));
     }
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class BackupProgramTests : IDisposable
 
     private string Backups => _files.Combine("the backups");
 
-    private string[] Options => ["--backup-dir", Backups, "--backup-program", _files.Combine("copy")];
+    private string[] Options => ["--backup-dir", Backups, "--backup-program", _files.Combine("copy"), "--backup-changes", "false"];
 
     public void Dispose() => _files.Dispose();
 
@@ -145,6 +145,7 @@ public sealed class BackupProgramTests : IDisposable
 
     [Theory]
     [InlineData("--backup-program needs --backup-dir")]
+    [InlineData("--backup-program needs --backup-changes", "--backup-dir", "backups", "--backup-program", "/bin/true")]
     [InlineData("--backup-changes needs --backup-dir", "--backup-changes", "true")]
     [InlineData("--backup-changes is 60, but must be true, false, or a time from 1000 to", "--backup-changes", "60")]
     [InlineData("must be the path of an existing file, without arguments", "--backup-dir", "backups")]

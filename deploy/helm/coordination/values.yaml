@@ -71,7 +71,7 @@ backup:
   enabled: false
   intervalMinutes: 1440
   keep: 7
-  # The silos also write the changes of each minute, unless this is false. A backup-program in options gets them only with true.
+  # The silos also write the changes of each minute, unless this is false. A backup-program in options needs true or false.
   changes: null
   # The leader writes the backups, so all pods mount one volume. By default the chart creates a claim, and never deletes it.
   existingClaim: ""

@@ -4,18 +4,10 @@ using static Coordination.Hosting.Diagnosing.Amounts;
 namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>Finds writes that the continuous backup or its copies lack for too long, whatever the reason is.</summary>
-internal sealed class BackupChecks(ContinuousBackup changes, BackupSchedule schedule) : IChecks
+internal sealed class BackupChecks(ContinuousBackup changes) : IChecks
 {
     public IEnumerable<Finding> Find(string address)
     {
-        if (schedule is { HasProgram: true, CopiesChanges: false })
-        {
-            yield return Finding.Warning(
-                Causes.UncopiedWrites, "--backup-program receives no change files, because --backup-changes is not set.",
-                $"The copies lack the writes since the last full backup, which is due every {Duration(schedule.Interval)}.",
-                "If the program copies each file under its own name, set --backup-changes true. If it has one fixed target, set "
-                + "--backup-changes false.");
-        }
         if (changes.OverdueAge is not { } age)
             yield break;
         yield return Finding.Warning(

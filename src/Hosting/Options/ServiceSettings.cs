@@ -85,15 +85,11 @@ internal static class ServiceSettings
         string? program = options[KnownOptions.BackupProgram];
         var schedule = new BackupSchedule(
             options[KnownOptions.BackupInterval], options[KnownOptions.BackupKeep], options[KnownOptions.BackupChanges],
-            HasProgram: program is not null)
-        {
-            // A program with one fixed target would overwrite its backup with a change file.
-            CopiesChanges = program is not null && KnownOptions.BackupChanges.IsRequested(options.Values),
-        };
+            HasProgram: program is not null);
         services.AddSingleton(folder).AddSingleton(schedule).AddSingleton<ScheduledBackups>();
         if (schedule.ChangeInterval is { } interval)
         {
-            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram) { CopiesChanges = schedule.CopiesChanges });
+            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram));
             services.AddSingleton<UnsavedRows>().AddChecks<BackupChecks>();
             services.AddSingleton<ChangeRecorder>().AddSingleton<ContinuousBackup>().AddSingleton(provider =>
             {

@@ -50,6 +50,13 @@ internal static class SiloOptionsReader
                 throw new OptionException("--backup-program needs --backup-dir");
             if (!File.Exists(program))
                 throw KnownOptions.BackupProgram.Invalid(program, "the path of an existing file, without arguments");
+            // Each default would lose data for one kind of program.
+            if (KnownOptions.BackupChanges.Text(values) is null)
+            {
+                throw new OptionException(
+                    "--backup-program needs --backup-changes. Set it to true if the program copies each file under its own name. "
+                    + "Set it to false if the program has one fixed target, because a change file would overwrite the backup");
+            }
         }
         return options;
     }

@@ -172,7 +172,11 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
         foreach (string ending in Endings)
         {
             var files = Files(ending);
-            var times = BackupRetention.FindKept(files.Select(file => (file.Time, extra.Contains(file.Time))), kept, now);
+            var backups = files.ConvertAll(file => (file.Time, extra.Contains(file.Time)));
+            var times = BackupRetention.FindKept(backups, kept, now);
+            // For a limited time, because a damaged backup is never copied.
+            if (ending == Ending)
+                PreferUncopied(times, BackupRetention.FindKept(backups, 2 * kept, now).Except(times));
             foreach (var (file, _) in files.Where(file => file.Time <= now).ExceptBy(times, static file => file.Time))
                 File.Delete(file);
         }
@@ -182,6 +186,18 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
 
     // It is not flushed: without it, the backup is only written or copied again.
     public static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
+
+    // An older backup that is not copied takes the place of the oldest one that is. The latest backup always stays.
+    private void PreferUncopied(List<DateTimeOffset> kept, IEnumerable<DateTimeOffset> older)
+    {
+        foreach (var uncopied in older.Where(time => !IsCopied(time)).ToList())
+        {
+            if (kept.FindLastIndex(IsCopied) is > 0 and var index)
+                kept[index] = uncopied;
+        }
+
+        bool IsCopied(DateTimeOffset time) => File.Exists(StemOf(time) + Suffix + Copied);
+    }
 
     private HashSet<DateTimeOffset> ExtraTimes() => [.. Files(Ending + Extra).Select(static mark => mark.Time)];
 

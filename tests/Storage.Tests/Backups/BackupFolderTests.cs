@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 using Coordination.Storage.Folders;
 
 namespace Coordination.Storage.Tests.Backups;
@@ -16,6 +17,37 @@ public sealed class BackupFolderTests : IDisposable
     private string Path => _temp.File("backups");
 
     public void Dispose() => _temp.Dispose();
+
+    [Fact]
+    public async Task Copied_backup_is_deleted_before_an_older_one_that_is_not()
+    {
+        var folder = new BackupFolder(Path, "one", "a");
+        for (int hour = 0; hour < 3; hour++)
+            await WriteAsync(folder, hour);
+        folder.FindUncopied()[..2].ForEach(static file => BackupFolder.Mark(file + BackupFolder.Copied));
+
+        folder.Trim(2, s_time.AddHours(2));
+
+        Assert.Equal(
+            ["one-20260131T120000Z-a.backup", "one-20260131T140000Z-a.backup"],
+            Files().Where(static name => name!.EndsWith(BackupFolder.Suffix, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Copied_change_file_is_deleted_before_an_older_one_that_is_not()
+    {
+        var folder = new BackupFolder(Directory.CreateDirectory(Path).FullName, "one", "a");
+        string[] files =
+            [.. Enumerable.Range(0, 3).Select(static i => $"one-20260131T120000Z-a-00000007-{i}-{i + 1}-00000000.changes")];
+        Array.ForEach(files, name => File.WriteAllBytes(System.IO.Path.Combine(Path, name), new byte[20 << 20]));
+        BackupFolder.Mark(System.IO.Path.Combine(Path, files[1] + BackupFolder.Copied));
+        var changes = new ChangeFolder(folder, hasProgram: true) { MeasureSpace = static _ => new(1L << 28, 140 << 20, 0) };
+
+        var links = new ChangeRetention(changes, kept: 7, TimeSpan.Zero).Trim(chain: 7, s_time);
+
+        Assert.Equal([files[0], files[1] + BackupFolder.Copied, files[2]], Files());
+        Assert.Equal(3, links.Count);
+    }
 
     [Fact]
     public async Task Folder_keeps_the_latest_backups_and_other_files()

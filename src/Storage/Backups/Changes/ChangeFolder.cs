@@ -13,9 +13,6 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     // An empty file with this suffix adds the backup of its time to a chain.
     private const string Start = ".start";
 
-    /// <summary>Whether the program also receives the change files. Otherwise the folder itself is their destination.</summary>
-    public bool CopiesChanges { get; init; } = true;
-
     /// <inheritdoc cref="BackupFolder.OwnUntil"/>
     public DateTimeOffset OwnUntil => backups.OwnUntil;
 
@@ -81,8 +78,7 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     }
 
     /// <summary>Whether this folder is the destination of the change files, and has a backup from before a time.</summary>
-    public bool IsDestinationWithBackup(DateTimeOffset now) =>
-        !(hasProgram && CopiesChanges) && backups.FindLatest(now) is not null;
+    public bool IsDestinationWithBackup(DateTimeOffset now) => !hasProgram && backups.FindLatest(now) is not null;
 
     /// <summary>Removes a backup that cannot be copied from its chain.</summary>
     public void RemoveBackup(string backup) =>
@@ -119,13 +115,12 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
             return null;
         }
         string file = from == to ? backups.StemOf(time) + BackupFolder.Suffix : path;
-        bool needsProgram = hasProgram && (from == to || CopiesChanges);
         return new ChainLink(path, time, chain, from, to, checksum)
         {
             Exists = files.Contains(file),
             IsExtra = files.Contains(file + BackupFolder.Extra),
-            IsCopying = needsProgram && files.Contains(file + BackupFolder.Copying),
-            IsCopied = files.Contains(needsProgram ? file + BackupFolder.Copied : file),
+            IsCopying = hasProgram && files.Contains(file + BackupFolder.Copying),
+            IsCopied = files.Contains(hasProgram ? file + BackupFolder.Copied : file),
         };
     }
 }

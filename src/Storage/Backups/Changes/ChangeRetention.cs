@@ -42,14 +42,11 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
         var starts = backups.Where(link => !(link.Time < oldest)).DistinctBy(static link => link.Chain)
             .ToDictionary(static link => link.Chain, static link => link.To);
         var deleted = links.Where(link => link.IsLost || (link.Time < oldest && (link.IsBackup || IsObsolete(link)))).ToHashSet();
-        long bytes = 0;
         var newestFirst = links.Where(static link => !link.IsBackup).Except(deleted)
             .OrderByDescending(link => (link.Chain == chain, link.To)).ToList();
-        foreach (var link in newestFirst)
+        SpareUncopied(newestFirst);
+        foreach (var link in FindOverBudget(newestFirst))
         {
-            bytes += WeightOf(link);
-            if (bytes <= Budget)
-                continue;
             deleted.Add(link);
             if (link.Chain == chain)
                 _dropped = (chain, Math.Max(DroppedThrough(chain), link.To));
@@ -61,6 +58,34 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
         // The current chain can still be waiting for its first backup. Its first file also continues the backups of earlier chains.
         bool IsObsolete(ChainLink link) => (link.IsCopied || now - oldest > grace)
             && (starts.ContainsKey(link.Chain) ? link.To <= starts.Values.Min() : link.Chain != chain);
+    }
+
+    private IEnumerable<ChainLink> FindOverBudget(List<ChainLink> newestFirst)
+    {
+        long bytes = 0;
+        foreach (var link in newestFirst)
+        {
+            bytes += WeightOf(link);
+            if (bytes > Budget)
+                yield return link;
+        }
+    }
+
+    // Later files that are copied go before an earlier one that is not. Their marks stay, and keep the chain complete.
+    private void SpareUncopied(List<ChainLink> newestFirst)
+    {
+        int lastUncopied = newestFirst.FindLastIndex(static link => !link.IsCopied);
+        var later = newestFirst.Take(lastUncopied + 1).ToList();
+        long excess = later.Sum(WeightOf) - Budget;
+        foreach (var link in later.Where(static link => link is { IsCopied: true, Exists: true }).Reverse())
+        {
+            if (excess <= 0)
+                return;
+            excess -= WeightOf(link);
+            File.Delete(link.Path);
+            _lengths.Remove(link.Path);
+            excess += WeightOf(link);
+        }
     }
 
     private void UpdateBudget(in DiskSpace space)

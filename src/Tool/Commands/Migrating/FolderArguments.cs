@@ -27,8 +27,6 @@ internal sealed class FolderArguments(ArgumentArity arity, string name = "DATADI
 
     public string[] Read(ParseResult arguments) => arguments.GetValue(_folders) ?? [];
 
-    public bool AreGiven(ParseResult arguments) => Read(arguments).Length > 0;
-
     public ServerFolder[] Open(ParseResult arguments)
     {
         string[] folders = Read(arguments);

@@ -104,12 +104,12 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
     [Fact]
     public async Task First_change_file_after_backups_without_any_begins_at_a_new_backup()
     {
-        _service.Lead("local", copiesChanges: false);
+        _service.Lead("local", hasProgram: false);
         await _service.BackUpAsync();
         File.Delete(Assert.Single(_service.Find("*.start")));
         await _service.WriteAsync(Writes.Set("/a", "before the restart"));
         _service.Time.Advance(TimeSpan.FromHours(1));
-        _service.Lead("local", copiesChanges: false);
+        _service.Lead("local", hasProgram: false);
 
         foreach (string value in (string[])["before the backup", "after the backup"])
         {
@@ -121,7 +121,6 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         var (before, after) = Assert.Single(catalog.FindGaps());
         Assert.True(before.IsBackup && after.IsBackup);
         Assert.Equal(_service.Replica.Tail, catalog.Files[^1].To);
-        Array.ForEach(_service.Find("*.backup"), static file => File.WriteAllText($"{file}.copied", ""));
         Assert.True(Recorder.IsCopiedThrough(_service.Replica.Tail.Position, default));
     }
 
@@ -129,13 +128,13 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
     public async Task File_that_joins_two_chains_is_kept_with_the_earlier_backup()
     {
         await _service.WriteAsync(Writes.Create("/c"));
-        _service.Lead("local", copiesChanges: false);
+        _service.Lead("local", hasProgram: false);
         await _service.RecordAsync();
         await using var standby = await _service.CloneAsync();
         await _service.WriteAsync(Writes.Create("/lost"));
         await _service.RecordAsync();
         await standby.SkipAsync(epochs: 1);
-        standby.Lead(_service.PathOf("local"), copiesChanges: false);
+        standby.Lead(_service.PathOf("local"), hasProgram: false);
 
         // The first write in this file is older than both backups.
         Assert.True(standby.Recorder.WriteIfDue(default));

@@ -69,12 +69,11 @@ internal sealed class RecordedService : IAsyncDisposable
     public long BytesOf(string pattern) => Find(pattern).Sum(static file => new FileInfo(file).Length);
 
     /// <summary>Continues as a new leader, which keeps two backups in a folder.</summary>
-    public void Lead(string folder, string service = "5f0c9a1e", bool copiesChanges = true)
+    public void Lead(string folder, string service = "5f0c9a1e", bool hasProgram = true)
     {
         _backups = new BackupFolder(PathOf(folder), "shop", service);
-        var changes = new ChangeFolder(_backups, hasProgram: true)
+        var changes = new ChangeFolder(_backups, hasProgram)
         {
-            CopiesChanges = copiesChanges,
             MeasureSpace = _ => new DiskSpace(VolumeSize, ReportedSpace?.Invoke() ?? VolumeSize - BytesOf("*"), LogFile: 0),
         };
         var options = new ChangeOptions(Interval, KeptBackups: 2, () => LogRetention);
