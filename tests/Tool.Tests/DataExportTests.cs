@@ -17,6 +17,25 @@ public sealed class DataExportTests(Servers servers) : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Theory]
+    [InlineData("yaml")]
+    [InlineData("json")]
+    public async Task Import_of_an_export_keeps_types_and_times_to_live(string format)
+    {
+        var run = await CoordinatingShell.RunAsync($"{Silo}/types-{format}", $"""
+            set -e
+            coordination create /a/container --container --parents >/dev/null
+            coordination create /a/expiring text --ttl 1h >/dev/null
+            coordination export /a first.{format}
+            coordination rm -r --yes /a >/dev/null
+            coordination import first.{format} >/dev/null
+            coordination export /a second.{format}
+            cmp first.{format} second.{format}
+            tr -d '"' <second.{format} | grep -o 'type: container\|ttl: [0-9]*ms'
+            """);
+        Assert.Equal((0, "type: container\nttl: 3600000ms\n"), (run.ExitCode, run.Text));
+    }
+
+    [Theory]
     [InlineData("unreadable")]
     [InlineData("masked", "ann:bm90IGEgcmVhbCBoYXNoIQ==")]
     public async Task Incomplete_export_replaces_no_file(string name, string? administrator = null)

@@ -24,7 +24,7 @@ internal static class ExportCommand
             throw new ToolException(ExitCode.Usage, $"{path} belongs to the server and cannot be exported");
         bool isStandardOutput = file == OutputFile.StandardOutput;
         var client = await scope.ConnectAsync(isReadOnly: true);
-        var tree = new CopiedTree(client);
+        var tree = new CopiedTree(client) { Losses = new CopyLosses() };
         bool isKept;
         using (var progress = new Progress("znodes exported"))
         using (var output = new OutputFile(file))

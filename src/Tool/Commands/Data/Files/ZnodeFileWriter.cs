@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Inspection.Copying;
+using Coordination.Protocol;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -19,6 +20,14 @@ internal abstract class ZnodeFileWriter
 
     /// <summary>Writes the end of the file.</summary>
     public abstract void Complete();
+
+    /// <summary>Returns the key and the value for the type of a znode; null for a persistent one.</summary>
+    protected static (string Key, string Value)? TypeOf(ZnodeContent znode) => znode.Options.Mode switch
+    {
+        CreateMode.Container => ("type", "container"),
+        CreateMode.PersistentWithTimeToLive => ("ttl", $"{(long)znode.Options.TimeToLive!.Value.TotalMilliseconds}ms"),
+        _ => null,
+    };
 }
 
 internal sealed class JsonZnodeWriter : ZnodeFileWriter
@@ -40,7 +49,7 @@ internal sealed class JsonZnodeWriter : ZnodeFileWriter
     public override void Write(ZnodeContent znode)
     {
         string? text = ZnodeContent.TextOf(znode.Data.Span);
-        if (znode.InheritsAcl && text is not null)
+        if (znode.InheritsAcl && text is not null && TypeOf(znode) is null)
             WriteText(znode.Path, znode, text);
         else
         {
@@ -49,6 +58,8 @@ internal sealed class JsonZnodeWriter : ZnodeFileWriter
                 _json.WriteBase64String("base64", znode.Data.Span);
             else
                 WriteText("text", znode, text);
+            if (TypeOf(znode) is var (key, value))
+                _json.WriteString(key, value);
             if (!znode.InheritsAcl)
             {
                 _json.WriteStartArray("acl");
@@ -95,7 +106,7 @@ internal sealed partial class YamlZnodeWriter : ZnodeFileWriter
     {
         string? text = ZnodeContent.TextOf(znode.Data.Span);
         WriteScalar(znode.Path, isKey: true);
-        if (znode.InheritsAcl && text is not null)
+        if (znode.InheritsAcl && text is not null && TypeOf(znode) is null)
         {
             WriteData(znode, text);
             return;
@@ -106,6 +117,11 @@ internal sealed partial class YamlZnodeWriter : ZnodeFileWriter
             Emit(Convert.ToBase64String(znode.Data.Span), ScalarStyle.Plain);
         else
             WriteData(znode, text);
+        if (TypeOf(znode) is var (key, value))
+        {
+            WriteScalar(key, isKey: true);
+            Emit(value, ScalarStyle.Plain);
+        }
         if (!znode.InheritsAcl)
         {
             WriteScalar("acl", isKey: true);

@@ -1,6 +1,8 @@
 using System.Text;
+using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Inspection.Copying;
+using Coordination.Inspection.Times;
 using Coordination.Protocol;
 using Coordination.Tool.Connecting;
 
@@ -11,6 +13,9 @@ namespace Coordination.Tool.Commands.Data.Files;
 /// <param name="maxRequestLength">How long the request that creates a znode may be.</param>
 internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
 {
+    // ZooKeeper stores the milliseconds in 40 bits.
+    private const long MaxTimeToLive = (1L << 40) - 1;
+
     /// <summary>Reads all znodes, each with its line.</summary>
     /// <exception cref="FileSyntaxException">The file is invalid.</exception>
     public IEnumerable<(ZnodeContent Znode, int Line)> Read()
@@ -62,25 +67,45 @@ internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
         int line = tokens.Line;
         ReadOnlyMemory<byte>? data = null;
         IReadOnlyList<Acl>? acl = null;
+        CreateOptions? type = null;
         for (tokens.Read(); tokens.Token != FileToken.MappingEnd; tokens.Read())
         {
             string name = tokens.Token == FileToken.Text ? tokens.Text : throw Error("text, base64 or acl is expected here");
-            bool isData = name is "text" or "base64";
-            if (!isData && name != "acl")
-                throw Error($"'{name}' is not known; a znode has text or base64, and acl. Quote data that begins with {{");
-            if (isData ? data is not null : acl is not null)
-                throw Error($"{path} has more than one {(isData ? "text or base64" : name)}");
+            var (kind, isRepeated) = name switch
+            {
+                "text" or "base64" => ("text or base64", data is not null),
+                "type" or "ttl" => ("type or ttl", type is not null),
+                "acl" => (name, acl is not null),
+                _ => throw Error(
+                    $"'{name}' is not known; a znode has text or base64, acl, and type or ttl. Quote data that begins with {{"),
+            };
+            if (isRepeated)
+                throw Error($"{path} has more than one {kind}");
             tokens.Read();
-            if (isData)
-                data = ReadData(name);
-            else
+            if (name == "acl")
                 acl = ReadAcl();
+            else if (name is "type" or "ttl")
+                type = ReadType(name);
+            else
+                data = ReadData(name);
         }
         return new ZnodeContent(
             path, data ?? throw new FileSyntaxException(line, $"{path} has neither text nor base64"), acl ?? ZnodeContent.OpenAcl)
         {
             InheritsAcl = acl is null,
+            Options = type ?? CreateOptions.Persistent,
+            HasKnownType = type is not null,
         };
+    }
+
+    private CreateOptions ReadType(string name)
+    {
+        string text = tokens.Token == FileToken.Text ? tokens.Text : "";
+        if (name == "type")
+            return text == "container" ? CreateOptions.Container : throw Error("type must be container");
+        return DurationText.TryParseMilliseconds(text, out double milliseconds) && milliseconds is >= 1 and <= MaxTimeToLive
+            ? CreateOptions.WithTimeToLive(TimeSpan.FromMilliseconds(milliseconds))
+            : throw Error("ttl must be a duration with a unit, such as 90s, of at most 34 years");
     }
 
     private ReadOnlyMemory<byte> ReadData(string name)
