@@ -4,11 +4,9 @@ using Medallion.Threading;
 namespace Coordination.Client;
 
 /// <summary>Acquires a lock or a ticket in the four forms of DistributedLock's interfaces.</summary>
-/// <param name="client">The client.</param>
 /// <param name="path">The path of the lock.</param>
 /// <param name="acquire">Acquires it within a timeout. Returns null if that was not possible.</param>
-internal sealed class Acquirer(
-    ICoordinationClient client, string path, Func<TimeSpan, CancellationToken, Task<LockHandle?>> acquire)
+internal sealed class Acquirer(string path, Func<TimeSpan, CancellationToken, Task<LockHandle?>> acquire)
 {
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -40,12 +38,8 @@ internal sealed class Acquirer(
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "must be infinite, or between 0 and 24 days");
     }
 
-    private async Task<IDistributedSynchronizationHandle?> AttemptAsync(TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        if (await acquire(timeout, cancellationToken).ConfigureAwait(false) is { } held)
-            return new CoordinationSynchronizationHandle(held);
-        // Callers of the interfaces take null for a lock with another holder. Without a connection, that is unknown.
-        return client.State == SessionState.Connected
-            ? null : throw new ConnectionLossException("lock", path, RequestOutcome.NotSent);
-    }
+    private async Task<IDistributedSynchronizationHandle?> AttemptAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        await acquire(timeout, cancellationToken).ConfigureAwait(false) is { } held
+            ? new CoordinationSynchronizationHandle(held)
+            : null;
 }

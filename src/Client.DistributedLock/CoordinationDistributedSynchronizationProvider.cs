@@ -21,14 +21,14 @@ public sealed class CoordinationDistributedSynchronizationProvider(ICoordination
     public IDistributedLock CreateLock(string name)
     {
         string path = PathOf(name);
-        return new MutexAdapter(client, path, new DistributedLock(client, path) { LockDelay = LockDelay });
+        return new MutexAdapter(path, new DistributedLock(client, path) { LockDelay = LockDelay });
     }
 
     /// <summary>Creates a reader-writer lock, without sending a request.</summary>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name)
     {
         string path = PathOf(name);
-        return new ReaderWriterLockAdapter(client, path, new DistributedReadWriteLock(client, path) { LockDelay = LockDelay });
+        return new ReaderWriterLockAdapter(path, new DistributedReadWriteLock(client, path) { LockDelay = LockDelay });
     }
 
     /// <summary>Creates a semaphore, without sending a request.</summary>
@@ -39,7 +39,7 @@ public sealed class CoordinationDistributedSynchronizationProvider(ICoordination
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
         string path = PathOf(name);
-        return new SemaphoreAdapter(client, path, maxCount, new DistributedSemaphore(client, path, maxCount));
+        return new SemaphoreAdapter(path, maxCount, new DistributedSemaphore(client, path, maxCount));
     }
 
     private string PathOf(string name) => $"{Root.TrimEnd('/')}/{ZnodeName.Of(name)}";

@@ -4,9 +4,9 @@ using Medallion.Threading;
 namespace Coordination.Client;
 
 /// <summary>A <see cref="DistributedLock"/> as an <see cref="IDistributedLock"/>.</summary>
-internal sealed class MutexAdapter(ICoordinationClient client, string name, DistributedLock mutex) : IDistributedLock
+internal sealed class MutexAdapter(string name, DistributedLock mutex) : IDistributedLock
 {
-    private readonly Acquirer _acquirer = new(client, name, mutex.TryAcquireAsync);
+    private readonly Acquirer _acquirer = new(name, mutex.TryAcquireAsync);
 
     public string Name => name;
 

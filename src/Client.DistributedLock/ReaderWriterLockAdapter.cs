@@ -4,11 +4,11 @@ using Medallion.Threading;
 namespace Coordination.Client;
 
 /// <summary>A <see cref="DistributedReadWriteLock"/> as an <see cref="IDistributedReaderWriterLock"/>.</summary>
-internal sealed class ReaderWriterLockAdapter(ICoordinationClient client, string name, DistributedReadWriteLock readWriteLock)
+internal sealed class ReaderWriterLockAdapter(string name, DistributedReadWriteLock readWriteLock)
     : IDistributedReaderWriterLock
 {
-    private readonly Acquirer _readers = new(client, name, readWriteLock.TryAcquireReadAsync);
-    private readonly Acquirer _writers = new(client, name, readWriteLock.TryAcquireWriteAsync);
+    private readonly Acquirer _readers = new(name, readWriteLock.TryAcquireReadAsync);
+    private readonly Acquirer _writers = new(name, readWriteLock.TryAcquireWriteAsync);
 
     public string Name => name;
 

@@ -4,10 +4,10 @@ using Medallion.Threading;
 namespace Coordination.Client;
 
 /// <summary>A <see cref="DistributedSemaphore"/> as an <see cref="IDistributedSemaphore"/>.</summary>
-internal sealed class SemaphoreAdapter(ICoordinationClient client, string name, int maxCount, DistributedSemaphore semaphore)
+internal sealed class SemaphoreAdapter(string name, int maxCount, DistributedSemaphore semaphore)
     : IDistributedSemaphore
 {
-    private readonly Acquirer _acquirer = new(client, name, semaphore.TryAcquireAsync);
+    private readonly Acquirer _acquirer = new(name, semaphore.TryAcquireAsync);
 
     public string Name => name;
 

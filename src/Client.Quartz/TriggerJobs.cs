@@ -101,7 +101,15 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
         async Task LockAsync(JobTick tick, CancellationToken cancellationToken)
         {
             var mutex = new DistributedLock(client, $"{root}/locks/{NameOf(detail)}", options.InstanceName);
-            var held = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            LockHandle? held = null;
+            try
+            {
+                held = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            }
+            catch (ConnectionLossException)
+            {
+                // The firing waits for a server, as it does for another holder.
+            }
             if (held is null)
                 request.Waiting?.Invoke();
             await using ((held ?? await mutex.AcquireAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))

@@ -45,6 +45,40 @@ public sealed class CoordinatingKillTests(Servers servers)
     }
 
     [Fact]
+    public async Task Program_ends_when_two_nested_tools_are_killed_at_once()
+    {
+        var run = await RunAsync("""
+            coordination lock /outer -- coordination lock /inner -- \
+              sh -c 'echo $$ >pids; echo $PPID >ready; exec sleep 300' >/dev/null 2>&1 &
+            await_file ready
+            sleep 0.5
+            kill -KILL $! $(cat ready)
+            expect_ended
+            """);
+        Assert.Equal("ended ", run.Text);
+    }
+
+    // The script behaves as su does, which needs root.
+    [Fact]
+    public async Task Work_in_another_session_ends_before_a_terminated_tool()
+    {
+        var run = await RunAsync("""
+            cat >program <<'PROGRAM'
+            trap 'exit 143' TERM
+            setsid bash -c 'trap "sleep 1; touch stopped; exit" TERM; echo $$ >ready; while :; do sleep 0.1; done' &
+            wait
+            PROGRAM
+            coordination lock /session -- bash program >/dev/null 2>&1 &
+            await_file ready
+            kill -TERM $!
+            wait $!
+            echo $? stopped*
+            kill -KILL $(cat ready) 2>/dev/null
+            """);
+        Assert.Equal("143 stopped\n", run.Text);
+    }
+
+    [Fact]
     public async Task Descendant_of_an_ended_program_ends_with_the_process_group_of_the_tool()
     {
         var run = await RunAsync("""

@@ -70,7 +70,7 @@ public sealed class CoordinatingLossTests(Servers servers)
         proxy.Refuse();
         var run = await waiting;
         Assert.Equal(6, run.ExitCode);
-        Assert.Contains("no server answers, so the lock /unknown was not acquired", run.Error);
+        Assert.Contains("no server answers in time, so the lock /unknown was not acquired", run.Error);
     }
 
     [Fact]

@@ -84,8 +84,11 @@ internal static class LockQueue
                 string? blocker = options.Predecessor(members, index);
                 if (blocker is null && lost.Markers.Count == 0 && options.LockDelay == TimeSpan.Zero)
                     return node.Session.IsAlive ? Outcome.Acquired : Outcome.Lost;
-                if (!mayWait && (blocker is not null || lost.Remaining > TimeSpan.Zero))
+                bool isBlocked = blocker is not null || lost.Remaining > TimeSpan.Zero;
+                if (isBlocked && !mayWait)
                     return Outcome.Blocked;
+                if (isBlocked)
+                    TimedAcquisition.NoteBlocked();
                 linked ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Session.Ended);
                 var token = linked.Token;
                 if (blocker is not null)

@@ -50,14 +50,15 @@ public sealed class DistributedLock
         (await AttemptAsync(mayWait: true, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Acquires the lock within a timeout.</summary>
-    /// <param name="timeout">The timeout. <see cref="TimeSpan.Zero"/> makes a single attempt, which succeeds if the lock is free; a
-    /// client without a connection waits up to 5 seconds for one. Other timeouts include the round trips.</param>
+    /// <param name="timeout">The timeout. <see cref="TimeSpan.Zero"/> makes a single attempt, which succeeds if the lock is free.
+    /// Each attempt waits at least 5 seconds for its first responses. Otherwise the timeout includes the round trips.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The lock; null if it was not acquired in time.</returns>
+    /// <returns>The lock; null if another client has held it for too long.</returns>
+    /// <exception cref="ConnectionLossException">No server has responded in time, so the lock may be free.</exception>
     /// <exception cref="CoordinationException">The servers have rejected a request until the timeout, or for about 20
     /// seconds.</exception>
     public Task<LockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        TimedAcquisition.TryAsync(AttemptAsync, _client.TimeProvider, timeout, cancellationToken);
+        TimedAcquisition.TryAsync(AttemptAsync, _path, _client, timeout, cancellationToken);
 
     /// <returns>Null if the lock is not free and <paramref name="mayWait"/> is false.</returns>
     internal async Task<LockHandle?> AttemptAsync(bool mayWait, CancellationToken cancellationToken) =>

@@ -38,7 +38,7 @@ public sealed class DistributedMultiLock
     /// <summary>Acquires all locks within a timeout; see <see cref="DistributedLock.TryAcquireAsync"/>.</summary>
     /// <returns>The locks; null if not all were acquired in time.</returns>
     public Task<MultiLockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        TimedAcquisition.TryAsync(AttemptAsync, _client.TimeProvider, timeout, cancellationToken);
+        TimedAcquisition.TryAsync(AttemptAsync, _paths[0], _client, timeout, cancellationToken);
 
     private async Task<MultiLockHandle?> AttemptAsync(bool mayWait, CancellationToken cancellationToken)
     {

@@ -43,13 +43,13 @@ public sealed class DistributedReadWriteLock
     /// <returns>The lock; null if it was not acquired in time.</returns>
     public Task<LockHandle?> TryAcquireReadAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         TimedAcquisition.TryAsync(
-        (mayWait, token) => AcquireAsync(ToRead, mayWait, token), _client.TimeProvider, timeout, cancellationToken);
+        (mayWait, token) => AcquireAsync(ToRead, mayWait, token), _path, _client, timeout, cancellationToken);
 
     /// <summary>Acquires the write lock within a timeout; see <see cref="DistributedLock.TryAcquireAsync"/>.</summary>
     /// <returns>The lock; null if it was not acquired in time.</returns>
     public Task<LockHandle?> TryAcquireWriteAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         TimedAcquisition.TryAsync(
-        (mayWait, token) => AcquireAsync(ToWrite, mayWait, token), _client.TimeProvider, timeout, cancellationToken);
+        (mayWait, token) => AcquireAsync(ToWrite, mayWait, token), _path, _client, timeout, cancellationToken);
 
     private static string? PreviousWriter(IReadOnlyList<string> names, int index)
     {

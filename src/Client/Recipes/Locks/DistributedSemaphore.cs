@@ -82,7 +82,7 @@ public sealed class DistributedSemaphore
         async (mayWait, token) => mayWait
             ? await AcquireAsync(token).ConfigureAwait(false)
             : await LockActivity.RunAsync(_path, () => AcquireFreeAsync(token)).ConfigureAwait(false),
-        _client.TimeProvider, timeout, cancellationToken);
+        _path, _client, timeout, cancellationToken);
 
     private async Task<LockHandle> QueueAsync(CancellationToken cancellationToken)
     {
@@ -171,6 +171,7 @@ public sealed class DistributedSemaphore
         var outcome = OutcomeOf(node, node.Names, await ReadCountAsync(null, cancellationToken).ConfigureAwait(false));
         if (outcome != Outcome.NoneFree || !mayWait)
             return outcome;
+        TimedAcquisition.NoteBlocked();
         var signal = new ChangeSignal();
         try
         {
@@ -199,6 +200,7 @@ public sealed class DistributedSemaphore
     {
         if (_liveCount is null || await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) > 0)
             return;
+        TimedAcquisition.NoteBlocked();
         var signal = new ChangeSignal();
         try
         {

@@ -79,19 +79,30 @@ internal sealed class HoldCommand
         var client = await scope.ConnectAsync();
         // After the loss of the lock, no other client acquires it before the program has been stopped.
         var delay = grace + GuardedProgram.MaxKillTime;
-        return (_isElection
+        int? exitCode = _isElection
             ? await LeadAsync(scope, new LeaderLatch(client, path, name) { LockDelay = delay }, path, wait, program, grace)
-            : await LockAsync(scope, new DistributedLock(client, path, name) { LockDelay = delay }, path, wait, program, grace))
-            ?? throw await NotAcquiredAsync(client, path, wait, scope.CancellationToken);
+            : await LockAsync(scope, new DistributedLock(client, path, name) { LockDelay = delay }, path, wait, program, grace);
+        if (exitCode is not null)
+            return exitCode.Value;
+        throw !_isElection || await HasContenderAsync(client, path, scope.CancellationToken)
+            ? new ToolException(ExitCode.ConditionFailed, $"another client has the {Held} {path} {Waited(wait)}")
+            : NotAcquired(path, wait);
     }
 
-    /// <returns>The exit code; null if the lock was not acquired in time.</returns>
+    /// <returns>The exit code; null if another client has held the lock for too long.</returns>
     private async Task<int?> LockAsync(
         CommandScope scope, DistributedLock mutex, string path, TimeSpan wait, UserProgram program, TimeSpan grace)
     {
         LockHandle? handle;
-        using (WaitForHolder(path))
-            handle = await mutex.TryAcquireAsync(wait, scope.CancellationToken);
+        try
+        {
+            using (WaitForHolder(path))
+                handle = await mutex.TryAcquireAsync(wait, scope.CancellationToken);
+        }
+        catch (ConnectionLossException)
+        {
+            throw NotAcquired(path, wait);
+        }
         if (handle is null)
             return null;
         try
@@ -104,7 +115,7 @@ internal sealed class HoldCommand
         }
     }
 
-    /// <inheritdoc cref="LockAsync"/>
+    /// <returns>The exit code; null if the wait has ended first.</returns>
     private async Task<int?> LeadAsync(
         CommandScope scope, LeaderLatch latch, string path, TimeSpan wait, UserProgram program, TimeSpan grace)
     {
@@ -139,24 +150,33 @@ internal sealed class HoldCommand
     {
         Dictionary<string, string> variables = new() { [TokenVariable] = fencingToken.ToString(CultureInfo.InvariantCulture) };
         var guarded = new GuardedProgram(program.Name, () => program.Start(variables), grace);
-        return await guarded.RunAsync(lost, cancellationToken)
-            ?? throw new ToolException(ExitCode.NoConnection, $"the {Held} {path} was lost, and the program was stopped");
-    }
-
-    private async Task<ToolException> NotAcquiredAsync(
-        CoordinationClient client, string path, TimeSpan wait, CancellationToken cancellationToken)
-    {
-        string waited = Invariant($"(waited {wait.TotalSeconds:0.###} s)");
         try
         {
-            // Without a server, it is unknown whether another client has it.
-            await client.ExistsAsync(path, cancellationToken).AsTask().WaitAsync(s_maxResponseTime, cancellationToken);
-            return new ToolException(ExitCode.ConditionFailed, $"another client has the {Held} {path} {waited}");
+            return await guarded.RunAsync(lost, cancellationToken)
+                ?? throw new ToolException(ExitCode.NoConnection, $"the {Held} {path} was lost, and the program was stopped");
         }
-        catch (Exception exception)
-            when (exception is TimeoutException or ConnectionLossException or SessionExpiredException)
+        catch (UnstoppedProgramException unstopped)
         {
-            return new ToolException(ExitCode.NoConnection, $"no server answers, so the {Held} {path} was not acquired {waited}");
+            throw new ToolException(ExitCode.NoConnection, $"the {Held} {path} was lost, but {unstopped.Message}");
+        }
+    }
+
+    private ToolException NotAcquired(string path, TimeSpan wait) =>
+        new(ExitCode.NoConnection, $"no server answers in time, so the {Held} {path} was not acquired {Waited(wait)}");
+
+    private static string Waited(TimeSpan wait) => Invariant($"(waited {wait.TotalSeconds:0.###} s)");
+
+    // A latch does not tell why it is not the leader. Its own znode is deleted before this read.
+    private static async Task<bool> HasContenderAsync(CoordinationClient client, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reading = client.ExistsAsync(path, cancellationToken).AsTask();
+            return await reading.WaitAsync(s_maxResponseTime, cancellationToken) is { NumChildren: > 0 };
+        }
+        catch (Exception exception) when (exception is TimeoutException or ConnectionLossException or SessionExpiredException)
+        {
+            return false;
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Programs;
 
@@ -25,6 +24,7 @@ internal sealed class GuardedProgram(string name, Func<IJob> start, TimeSpan gra
     /// <param name="lost">Cancelled when the hold is lost.</param>
     /// <param name="cancellationToken">Prevents the start. It has no effect later, when signals are passed on.</param>
     /// <returns>The exit code; null if the hold was lost and the program was stopped.</returns>
+    /// <exception cref="UnstoppedProgramException">The hold was lost, and a process still runs.</exception>
     public async Task<int?> RunAsync(CancellationToken lost, CancellationToken cancellationToken)
     {
         var started = new TaskCompletionSource<IJob?>();
@@ -66,10 +66,7 @@ internal sealed class GuardedProgram(string name, Func<IJob> start, TimeSpan gra
         {
             var elapsed = Stopwatch.GetElapsedTime(started);
             if (elapsed > grace + MaxKillTime)
-            {
-                Messages.Error($"cannot stop {name} or a process that it has started");
-                return;
-            }
+                throw new UnstoppedProgramException(name);
             // It is repeated because a process may have started another one in the meantime.
             if (elapsed >= grace)
                 job.Stop(UnixSignals.Kill);
@@ -77,3 +74,7 @@ internal sealed class GuardedProgram(string name, Func<IJob> start, TimeSpan gra
         }
     }
 }
+
+/// <summary>No signal has ended a program or its descendants, as when they belong to another user.</summary>
+internal sealed class UnstoppedProgramException(string name)
+    : Exception($"{name}, or a process that it has started, cannot be stopped and still runs");

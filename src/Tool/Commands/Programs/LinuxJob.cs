@@ -6,7 +6,7 @@ using Coordination.Tool.Output;
 namespace Coordination.Tool.Commands.Programs;
 
 /// <summary>A program and the processes that it starts. The job ends with the last of them, not counting daemons: processes that
-/// have lost their parent and have a session of their own.</summary>
+/// have lost their parent and have a session of their own. They do count after a signal has ended the program.</summary>
 /// <remarks>The program stays in the process group of this process, so that the terminal treats it as without the tool.</remarks>
 internal sealed class LinuxJob : IJob
 {
@@ -35,6 +35,7 @@ internal sealed class LinuxJob : IJob
     private readonly string _name;
     private readonly int _program;
     private readonly Task<int> _status;
+    private volatile bool _isInterrupted;
 
     /// <summary>Starts the program.</summary>
     /// <exception cref="ToolException">It cannot be started.</exception>
@@ -64,12 +65,18 @@ internal sealed class LinuxJob : IJob
     {
         int status = await _status.WaitAsync(cancellationToken);
         int signal = status & SignalMask;
+        int exitCode = signal == 0 ? (status >> 8) & 0xff : ExitCode.Signal + signal;
         // The program has not handled the signal, so it has not stopped its children either.
         if (_forwarded.ContainsKey(signal))
             Send(signal, withDaemons: false);
+        // su gives its shell a session, ends only that shell, and reports the signal in its exit code. The work then looks like a
+        // daemon, which the terminal's signals do not reach either.
+        _isInterrupted = _forwarded.ContainsKey(exitCode - ExitCode.Signal) || signal is UnixSignals.Interrupt or UnixSignals.Quit;
+        foreach (int daemon in _isInterrupted ? Processes(withDaemons: true).Except(Processes(withDaemons: false)) : [])
+            UnixSignals.Send(daemon, UnixSignals.Terminate);
         long ended = Stopwatch.GetTimestamp();
         bool isReported = false;
-        while (FindRemaining(withDaemons: false) is { } process)
+        while (FindRemaining(withDaemons: _isInterrupted) is { } process)
         {
             var waited = Stopwatch.GetElapsedTime(ended);
             if (!isReported && waited > s_noticeDelay)
@@ -79,14 +86,14 @@ internal sealed class LinuxJob : IJob
             }
             await Task.Delay(waited > s_noticeDelay ? s_maxInterval : s_minInterval, cancellationToken);
         }
-        return signal == 0 ? (status >> 8) & 0xff : ExitCode.Signal + signal;
+        return exitCode;
     }
 
     public void Forward(int signal)
     {
         _forwarded[signal] = true;
         if (_status.IsCompleted)
-            Send(signal, withDaemons: false);
+            Send(signal, withDaemons: _isInterrupted);
         else
             UnixSignals.Send(_program, signal);
     }

@@ -10,7 +10,10 @@ internal sealed class ProcessMark
 {
     private const int FileLocks = 10;
 
-    public long Value { get; } = Random.Shared.NextInt64(1L << 32, long.MaxValue);
+    /// <summary>The mark of all guards, which is below the random ones.</summary>
+    public static ProcessMark OfGuards { get; } = new() { Value = int.MaxValue };
+
+    public long Value { get; private init; } = Random.Shared.NextInt64(1L << 32, long.MaxValue);
 
     /// <summary>Marks the process that a function starts. On other systems, or with a lower hard limit, it gets no mark.</summary>
     public int Apply(Func<int> start)

@@ -14,13 +14,14 @@ internal sealed class UnixKillGuard : IKillGuard
 
     // The last line of the input is the id of the program, or empty after its end. The processes are stopped first, so that they
     // can start no further ones. One search can miss a process whose parent ends meanwhile, so two must find nothing new.
+    // The guard of a nested tool is spared, because only it can find that tool's program. It ends by itself afterwards.
     private const string Script = """
         trap '' HUP INT QUIT TERM USR1 USR2
         exec >/dev/null 2>&1
         while read -r line; do program=$line; done
 
         list_marked() {
-          grep -l "^Max file locks  *$MARK " /proc/[0-9]*/limits | tr -c 0-9 ' '
+          grep -l "^Max file locks  *$1 " /proc/[0-9]*/limits | tr -c 0-9 ' '
         }
         list_parents() {
           if [ -d /proc/self ]; then grep -H ^PPid: /proc/[0-9]*/status | tr -c 0-9 ' '; else ps -A -o pid= -o ppid=; fi
@@ -30,13 +31,15 @@ internal sealed class UnixKillGuard : IKillGuard
         }
         stop() {
           is_stopped "$1" && return
+          case " $guards " in *" $1 "*) return ;; esac
           kill -STOP "$1"
           stopped="$stopped $1" quiet=0
         }
 
         stopped= quiet=0 searches=0
         while [ $quiet -le 2 ] && [ $searches -lt 50 ]; do
-          for id in $program $(list_marked); do stop "$id"; done
+          guards=$(list_marked "$GUARD_MARK")
+          for id in $program $(list_marked "$MARK"); do stop "$id"; done
           set -- $(list_parents)
           while [ $# -ge 2 ]; do
             is_stopped "$2" && stop "$1"
@@ -57,9 +60,15 @@ internal sealed class UnixKillGuard : IKillGuard
     {
         string path = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(Environment.GetEnvironmentVariable("PATH") ?? "/bin"));
         // As a variable, the script does not fill the output of ps.
-        string[] environment = [$"PATH=/usr/bin:/bin:{path}", $"MARK={_mark.Value}", $"GUARD={Script.ReplaceLineEndings("\n")}"];
-        int error = Spawner.StartDetached(
-            Spawner.Shell, [Spawner.Shell, "-c", "eval \"$GUARD\""], environment, _pipe.ClientSafePipeHandle, out _guard);
+        string[] environment =
+        [
+            $"PATH=/usr/bin:/bin:{path}", $"MARK={_mark.Value}", $"GUARD_MARK={ProcessMark.OfGuards.Value}",
+            $"GUARD={Script.ReplaceLineEndings("\n")}",
+        ];
+        int guard = 0;
+        int error = ProcessMark.OfGuards.Apply(() => Spawner.StartDetached(
+            Spawner.Shell, [Spawner.Shell, "-c", "eval \"$GUARD\""], environment, _pipe.ClientSafePipeHandle, out guard));
+        _guard = guard;
         _pipe.DisposeLocalCopyOfClientHandle();
         // A container may have no shell, but all its processes end with its process 1.
         if (error != 0 && Environment.ProcessId != 1)

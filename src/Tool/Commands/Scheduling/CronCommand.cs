@@ -48,13 +48,36 @@ internal sealed class CronCommand
             throw new ToolException(ExitCode.Usage, $"the job {path} depends on itself");
         var client = await WaitForServerAsync(scope);
         var job = new DistributedJob(client, path, schedule, options);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(scope.CancellationToken);
+        UnstoppedProgramException? unstopped = null;
         try
         {
-            await job.RunAsync((tick, _) => RunTickAsync(tick, program, grace, scope.CancellationToken), scope.CancellationToken);
+            await job.RunAsync((tick, _) => RunOrStopAsync(tick), stopping.Token);
         }
         catch (InvalidDataException exception)
         {
             throw new ToolException(ExitCode.ConditionFailed, exception.Message);
+        }
+        catch (OperationCanceledException) when (unstopped is not null)
+        {
+            // The cause follows.
+        }
+        if (unstopped is not null)
+            throw new ToolException(ExitCode.NoConnection, $"a tick of {path} was interrupted, but {unstopped.Message}");
+
+        // A further tick would run beside the work that is left.
+        async Task RunOrStopAsync(JobTick tick)
+        {
+            try
+            {
+                await RunTickAsync(tick, program, grace, scope.CancellationToken);
+            }
+            catch (UnstoppedProgramException failure)
+            {
+                unstopped = failure;
+                await stopping.CancelAsync();
+                throw;
+            }
         }
     }
 

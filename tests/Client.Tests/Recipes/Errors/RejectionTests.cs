@@ -65,6 +65,22 @@ public sealed class RejectionTests(Servers servers) : ClientTest(servers)
         Assert.Equal(ErrorCode.SystemError, (await Assert.ThrowsAsync<CoordinationException>(() => acquiring)).Code);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    [InlineData(60_000)]
+    public async Task Attempt_without_a_response_reports_no_other_holder(int timeout)
+    {
+        var time = new ManualTimeProvider();
+        await using var client = new CoordinationClient(new() { ConnectionString = $"127.0.0.1:{FreePort.Take()}" });
+        var mutex = new DistributedLock(FaultyClient.Around(client, time).Client, NewPath());
+
+        var acquiring = mutex.TryAcquireAsync(TimeSpan.FromMilliseconds(timeout));
+        time.Advance(TimeSpan.FromMilliseconds(Math.Max(timeout, 5000)));
+
+        Assert.Equal("lock", (await Assert.ThrowsAsync<ConnectionLossException>(() => acquiring)).Operation);
+    }
+
     [Fact]
     public async Task Holder_notices_the_deletion_of_its_znode_after_a_failed_watch()
     {
