@@ -20,12 +20,13 @@ internal sealed record SuperuserFile(string Login, IReadOnlyList<IPEndPoint> End
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>The folders for the file, in the order of preference.</summary>
-    /// <remarks>On Unix, they do not depend on the user, so root finds them too. Unlike /tmp, /dev/shm is writable in a container
-    /// with a read-only root, and systemd does not hide it from the rest of the machine.</remarks>
+    /// <remarks>On Linux, they do not depend on the user, so root finds them too. Unlike /tmp, /dev/shm is writable in a container
+    /// with a read-only root, and systemd does not hide it from the rest of the machine. macOS deletes unread files in /tmp after
+    /// three days.</remarks>
     public static IReadOnlyList<string> SharedFolders =>
-        OperatingSystem.IsWindows() ? [Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData)]
-        : OperatingSystem.IsLinux() ? ["/dev/shm", "/tmp"]
-        : ["/tmp"];
+        OperatingSystem.IsLinux() ? ["/dev/shm", "/tmp"]
+        : Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData) is { Length: > 0 } own ? [own]
+        : [Path.GetTempPath()];
 
     // In another namespace, the same address and port belong to another program.
     private static string Network => OperatingSystem.IsLinux() ? new FileInfo("/proc/self/ns/net").LinkTarget ?? "" : "";

@@ -26,7 +26,8 @@ internal sealed record DatabaseState
     private const string StandbyQuery =
         """
         SELECT count(*) FROM pg_stat_replication AS sender JOIN pg_stat_activity AS activity USING (pid)
-        WHERE activity.datid IS NULL AND sender.application_name NOT IN ('pg_basebackup', 'pg_receivewal')
+        WHERE activity.datid IS NULL
+          AND sender.application_name NOT IN ('pg_basebackup', 'pg_receivewal', 'barman_receive_wal', 'barman_streaming_backup')
           AND current_setting('synchronous_standby_names') = ''
         """;
 

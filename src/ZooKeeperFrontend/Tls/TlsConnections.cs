@@ -55,20 +55,27 @@ internal sealed class TlsConnections(TlsFiles files, ServerStatistics statistics
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
         timeout.CancelAfter(_options.HandshakeTimeout);
         string? rejection = null;
+        bool hasBytes = false;
         try
         {
+            var first = await connection.Transport.Input.ReadAsync(timeout.Token);
+            hasBytes = !first.Buffer.IsEmpty;
+            connection.Transport.Input.AdvanceTo(first.Buffer.Start);
             await encrypted.AuthenticateAsServerAsync(CreateOptions(reason => rejection = reason), timeout.Token);
             return true;
         }
         catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException
             or ConnectionResetException or ConnectionAbortedException or InvalidOperationException)
         {
+            bool isTimeout = e is OperationCanceledException && !connection.ConnectionClosed.IsCancellationRequested;
+            // The probes of load balancers close their connections without a byte.
+            if (!hasBytes && !isTimeout)
+                return false;
             statistics.FailedHandshakes.Count();
-            log.HandshakeFailed(
-                connection.RemoteEndPoint,
-                rejection ?? (e is OperationCanceledException && !connection.ConnectionClosed.IsCancellationRequested
-                    ? $"timeout after {_options.HandshakeTimeout.TotalSeconds} s"
-                    : (e.InnerException ?? e).Message));
+            string cause = isTimeout
+                ? $"timeout after {_options.HandshakeTimeout.TotalSeconds} s"
+                : (e.InnerException ?? e).Message;
+            log.HandshakeFailed(connection.RemoteEndPoint, rejection ?? cause);
             return false;
         }
         finally

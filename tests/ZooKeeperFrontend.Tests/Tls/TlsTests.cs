@@ -161,6 +161,23 @@ public sealed class TlsTests
     }
 
     [SiloFact(Timeout = 180_000)]
+    public async Task Probe_without_a_byte_is_not_logged()
+    {
+        await using var server = await TlsServer.StartAsync(handshakeTimeoutMilliseconds: 1500);
+        foreach (bool resets in (bool[])[false, true])
+        {
+            using var probe = new Socket(SocketType.Stream, ProtocolType.Tcp) { LingerState = new LingerOption(resets, 0) };
+            await probe.ConnectAsync(server.EndPoint);
+        }
+
+        using (var silent = await WireConnection.OpenAsync(server.EndPoint))
+            await silent.ExpectCloseAsync();
+
+        await server.Process.ExpectOutputAsync("timeout after 1.5 s");
+        Assert.Single(server.Process.Output.Split('\n'), static line => line.Contains("handshake", StringComparison.Ordinal));
+    }
+
+    [SiloFact(Timeout = 180_000)]
     public async Task Invalid_or_missing_handshake_closes_the_connection()
     {
         await using var server = await TlsServer.StartAsync(handshakeTimeoutMilliseconds: 1500);
