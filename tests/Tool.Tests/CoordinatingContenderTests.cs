@@ -74,6 +74,21 @@ public sealed class CoordinatingContenderTests(CoordinatingHolders holders) : IC
     }
 
     [Fact]
+    public async Task Sessions_are_listed_although_the_root_is_protected()
+    {
+        await using var silo = await SiloProcess.StartAsync(new());
+        await using var client = await DataTesting.ConnectAsync(silo.HostAndPort);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.True((await client.CreateAsync("/owned", [], CreateMode.Ephemeral)).IsOk);
+        DataTesting.Expect(0, await ToolRun.RunAsync(silo.HostAndPort, "acl", "/", "ip:10.0.0.1:cdrwa"));
+
+        var run = await ToolRun.RunAsync(silo.HostAndPort, "sessions", "-o", "json");
+
+        DataTesting.Expect(0, run);
+        Assert.Contains("/owned", run.Text);
+    }
+
+    [Fact]
     public async Task Sessions_have_addresses_and_ephemeral_znodes()
     {
         string server = _servers[ServerKind.ZooKeeper];

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Inspection.Servers;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Commands.Data;
@@ -23,6 +24,11 @@ internal static class SessionsCommand
     private static async Task<int> RunAsync(CommandScope scope)
     {
         var client = await scope.ConnectAsync(isReadOnly: true);
+        if (!scope.HasRoot && !await MayReadRootAsync(client, scope.CancellationToken))
+        {
+            await client.DisposeAsync();
+            client = await scope.ConnectAsAdministratorAsync(isReadOnly: true);
+        }
         long ownSession = client.Session?.Id ?? 0;
         var connecting = ConnectionListOption.ReadAsync(scope);
         var unreadable = new UnreadableZnodes();
@@ -39,6 +45,14 @@ internal static class SessionsCommand
             WriteTable(sessions);
         return unreadable.Report();
     }
+
+    // The sessions themselves are not in the tree, so its ACL must not hide them.
+    private static Task<bool> MayReadRootAsync(CoordinationClient client, CancellationToken cancellationToken) =>
+        PermittedReads.OrAsync(false, async () =>
+        {
+            await client.GetDataAsync("/", cancellationToken);
+            return true;
+        });
 
     private static SessionJson Describe(long session, ClientConnection? connection, IEnumerable<string> ephemerals) => new(
         ZnodeText.Hex(session), connection?.Address, connection?.Server.ToString(),
@@ -64,7 +78,11 @@ internal static class SessionsCommand
     {
         using var progress = new Progress("znodes read");
         var ephemerals = new List<(long Session, string Path)>();
-        await foreach (var znode in new TreeReader(client).ReadAsync("/", cancellationToken))
+        bool mayRead = await MayReadRootAsync(client, cancellationToken);
+        if (!mayRead)
+            unreadable.Add("/");
+        var znodes = mayRead ? new TreeReader(client).ReadAsync("/", cancellationToken) : AsyncEnumerable.Empty<TreeZnode>();
+        await foreach (var znode in znodes)
         {
             progress.Add();
             if (znode.Stat is null)
