@@ -28,9 +28,9 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     /// <summary>Whether the task counts as stuck from its first failure on.</summary>
     public bool IsStuckAtOnce { get; set; }
 
-    /// <summary>Runs on the task's thread at the end of <see cref="Progressed"/>. Tests block there to make the task
-    /// hang.</summary>
-    public Action? OnStep { get; set; }
+    /// <summary>Runs on the task's thread at the end of <see cref="Progressed"/>, with the extra time. Tests block there to
+    /// make the task hang.</summary>
+    public Action<TimeSpan>? OnStep { get; set; }
 
     /// <summary>The number of failed attempts since the start.</summary>
     public long Failures => Volatile.Read(ref _failures);
@@ -65,7 +65,7 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     public void Progressed(TimeSpan extra = default)
     {
         Volatile.Write(ref _stepBegan, time.GetTimestamp() + (long)(extra.TotalSeconds * time.TimestampFrequency));
-        OnStep?.Invoke();
+        OnStep?.Invoke(extra);
     }
 
     /// <summary>Reports that the task has ended, or waits for an event that may never come.</summary>

@@ -158,26 +158,27 @@ public sealed class HangingTaskTests : IDisposable
     private async Task ExpectReportAsync(Hang hang, string name)
     {
         await Wait.UntilAsync(() => hang.HasBegun, () => $"the task \"{name}\" reports no progress");
-        await ExpectTextAsync("/healthz", text => text.Contains($"degraded: {name} has been failing", StringComparison.Ordinal));
+        await ExpectTextAsync(
+            $"a report of \"{name}\"", text => text.Contains($"degraded: {name} has been failing", StringComparison.Ordinal));
         string metrics = await _http.GetStringAsync("/metrics");
         Assert.Contains($"background_task_failure_info{{task=\"{name}\",cause=\"{BackgroundTask.Hangs}\"}} 1\n", metrics);
         Assert.DoesNotContain($"background_task_failing_seconds{{task=\"{name}\"}} 0\n", metrics);
         Assert.Contains($"he {name} has been failing", await FourLetterWord.AskAsync(_clientPort, "diag", Wait.Timeout));
     }
 
-    private Task ExpectHealthAsync() => ExpectTextAsync("/healthz", static text => text.Trim() == "ready");
+    private Task ExpectHealthAsync() => ExpectTextAsync("readiness", static text => text.Trim() == "ready");
 
-    private async Task ExpectTextAsync(string path, Func<string, bool> isExpected)
+    private async Task ExpectTextAsync(string expected, Func<string, bool> isExpected)
     {
         string text = "";
         await Wait.UntilAsync(
             async () =>
             {
-                using var response = await _http.GetAsync(path);
+                using var response = await _http.GetAsync("/healthz");
                 text = await response.Content.ReadAsStringAsync();
                 return isExpected(text);
             },
-            () => text);
+            () => $"expected {expected}, but the text is: {text}");
     }
 
     private Task<Hosting.RunningSilo> StartAsync(
@@ -216,7 +217,7 @@ public sealed class HangingTaskTests : IDisposable
         return Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
     }
 
-    /// <summary>Blocks a task in its next step. That step is overdue as soon as its pause has passed.</summary>
+    /// <summary>Blocks a task in its next usual step. That step is overdue as soon as its pause has passed.</summary>
     private sealed class Hang : IDisposable
     {
         private readonly TaskCompletionSource _begun = new();
@@ -228,8 +229,11 @@ public sealed class HangingTaskTests : IDisposable
         {
             _task = task;
             _maxStep = task.MaxStep;
-            task.OnStep = () =>
+            task.OnStep = extra =>
             {
+                // A rare step, such as the shrinking of the checkpoint, may announce more time than this test waits.
+                if (extra >= Wait.Timeout)
+                    return;
                 task.MaxStep = TimeSpan.Zero;
                 task.OnStep = null;
                 _begun.TrySetResult();
