@@ -117,7 +117,7 @@ public sealed class ConfigurationTests(Servers servers) : ProviderTest(servers)
     [InlineData("no IGrainStorageSerializer has that key", "SerializerKey=s")]
     [InlineData("Root must be the path of a znode", "Root=orleans")]
     [InlineData("Root must be the path of a znode", "Root=/orleans/")]
-    [InlineData("OperationTimeout must be positive", "OperationTimeout=0")]
+    [InlineData("OperationTimeout must be positive", "OperationTimeout=00:00:00")]
     [InlineData("MaxStateSize must be positive", "MaxStateSize=0")]
     public async Task Invalid_options_fail_the_start(string expected, params string[] settings)
     {
