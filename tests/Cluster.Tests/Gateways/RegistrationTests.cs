@@ -13,7 +13,7 @@ public sealed class RegistrationTests
     [InlineData("silo1:30000,silo2", "HOST:PORT")]
     [InlineData("::1", "HOST:PORT")]
     [InlineData("Host=db;Password=secret", "HOST:PORT")]
-    [InlineData("silo1:70000", "no valid port")]
+    [InlineData("silo1:70000", "a valid port or none")]
     [InlineData("silo1:1;Clustr=a;Password=secret", "'clustr'")]
     [InlineData("silo1:1;Password=a;secret=b", "an unknown setting after Password")]
     [InlineData("silo1:1;Cluster", ";Name=value")]
