@@ -34,7 +34,7 @@ internal sealed class SettingsTree(string root, ConfigurationLog log)
                 changes[path] = null;
             }
         }
-        log.Denied(update.Snapshot.Unreadable);
+        log.Denied(update.Unreadable);
         _spellings.TakeClashes().ForEach(log.Merged);
         return changes;
     }

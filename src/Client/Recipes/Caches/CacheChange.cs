@@ -32,5 +32,9 @@ public readonly record struct CacheChange(string Path, Znode? Before, Znode? Now
         : Before is null && Now is null && WasUnreadable == IsUnreadable;
 }
 
-/// <summary>A snapshot, and how it differs from the previous one. Each path has at most one change.</summary>
-internal sealed record CacheUpdate(CacheSnapshot Snapshot, IReadOnlyList<CacheChange> Changes);
+/// <summary>How a snapshot differs from the previous one. Each path has at most one change.</summary>
+/// <remarks>It lacks the snapshot itself. Updates wait for slow handlers, and a snapshot that was read again shares no memory with
+/// the previous one.</remarks>
+/// <param name="Unreadable">The <see cref="CacheSnapshot.Unreadable"/> of the snapshot.</param>
+/// <param name="Changes">The changes.</param>
+internal sealed record CacheUpdate(IReadOnlySet<string> Unreadable, IReadOnlyList<CacheChange> Changes);

@@ -164,7 +164,7 @@ internal sealed class CacheFollower : IAsyncDisposable
 
     private void OnPublished(CacheUpdate update)
     {
-        if (!_hasPublished && _options.NeedsRoot && update.Snapshot.Unreadable.Contains(Path))
+        if (!_hasPublished && _options.NeedsRoot && update.Unreadable.Contains(Path))
             throw ServerError.ToException(ErrorCode.NoAuth, "getData", Path);
         if (_options.Report is null)
             _log.Unreadable(update);

@@ -15,9 +15,9 @@ internal sealed partial class CacheLog(ICoordinationClient client)
 
     internal void Unreadable(CacheUpdate update)
     {
-        if (update.Snapshot.Unreadable.Count == 0)
+        if (update.Unreadable.Count == 0)
             return;
-        string[] paths = [.. update.Changes.Select(static change => change.Path).Where(update.Snapshot.Unreadable.Contains)];
+        string[] paths = [.. update.Changes.Select(static change => change.Path).Where(update.Unreadable.Contains)];
         if (paths.Length == 0 || !MayWarn())
             return;
         string more = paths.Length > MaxNamed ? $" and {paths.Length - MaxNamed} more" : "";

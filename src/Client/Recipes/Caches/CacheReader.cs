@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Reads znodes into a <see cref="SnapshotBuilder"/>. Each read is from another moment.</summary>
@@ -7,7 +9,12 @@ namespace Coordination.Client.Recipes;
 /// <param name="readsPages">Whether the servers send children together with their data.</param>
 internal sealed class CacheReader(ICoordinationClient client, string root, CacheScope scope, bool readsPages)
 {
+    // For all caches of a client together. They all load again after a reconnect, and must leave room for other requests.
     private const int MaxConcurrentReads = 128;
+
+    private static readonly ConditionalWeakTable<ICoordinationClient, SemaphoreSlim> s_roomByClient = [];
+
+    private readonly SemaphoreSlim _room = s_roomByClient.GetValue(client, static _ => new SemaphoreSlim(MaxConcurrentReads));
 
     /// <summary>Reads some znodes, and the descendants of those that are new to the builder.</summary>
     /// <param name="tree">The builder.</param>
@@ -30,11 +37,13 @@ internal sealed class CacheReader(ICoordinationClient client, string root, Cache
         && znode!.Value.Stat.NumChildren > 0 && (scope == CacheScope.Tree || (scope == CacheScope.Children && path == root));
 
     // A read that fails in these ways shows what has become of its znode.
-    private static async Task<List<Found>> TryAsync(string path, Task<List<Found>> read)
+    private async Task<List<Found>> TryAsync(
+        string path, Func<string, CancellationToken, Task<List<Found>>> read, CancellationToken cancellationToken)
     {
+        await _room.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await read.ConfigureAwait(false);
+            return await read(path, cancellationToken).ConfigureAwait(false);
         }
         catch (NoNodeException)
         {
@@ -43,6 +52,10 @@ internal sealed class CacheReader(ICoordinationClient client, string root, Cache
         catch (AccessDeniedException)
         {
             return [new(path, Presence.Known)];
+        }
+        finally
+        {
+            _room.Release();
         }
     }
 
@@ -61,8 +74,7 @@ internal sealed class CacheReader(ICoordinationClient client, string root, Cache
         var next = new List<string>();
         foreach (string[] some in paths.Chunk(MaxConcurrentReads))
         {
-            var results = await Task.WhenAll(some.Select(path => TryAsync(path, read(path, cancellationToken))))
-                .ConfigureAwait(false);
+            var results = await Task.WhenAll(some.Select(path => TryAsync(path, read, cancellationToken))).ConfigureAwait(false);
             foreach (var (path, presence, znode) in results.SelectMany(static result => result))
             {
                 if (presence == Presence.Missing)

@@ -47,7 +47,7 @@ public sealed class CacheSnapshot
     }
 
     /// <summary>Returns the names of a znode's cached children in ordinal order, including the unreadable ones.</summary>
-    public IReadOnlyList<string> GetChildren(string path) => Entries.TryGetValue(path, out var entry) ? [.. entry.Children] : [];
+    public IReadOnlyList<string> GetChildren(string path) => Entries.TryGetValue(path, out var entry) ? entry.Children : NoNames;
 
     /// <summary>Whether the path or one of its ancestors is in <see cref="Unreadable"/>.</summary>
     public bool IsUnreadable(string path)

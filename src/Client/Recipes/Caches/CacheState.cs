@@ -72,7 +72,7 @@ internal sealed class CacheState(Action<CacheUpdate> published)
         }
         _snapshot = now;
         if (changes.Count > 0 || before == CacheSnapshot.Empty)
-            published(new CacheUpdate(now, changes));
+            published(new CacheUpdate(now.Unreadable, changes));
     }
 
     internal void EndRound()

@@ -15,7 +15,7 @@ internal readonly record struct HandlerCall(string Path, Func<Task> Run);
 internal sealed class HandlerQueue(RecipeLog log, Func<CacheUpdate, IEnumerable<HandlerCall>> callsOf)
 {
     private const long MaxBytes = 16 << 20;
-    // A change, and the parts of its snapshot that no other one shares.
+    // A change with its path, its two Stats and its update. That limits the queue to about 8,000 changes.
     private const int BytesPerChange = 2048;
 
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class HandlerQueue(RecipeLog log, Func<CacheUpdate, IEnumerable<
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _bytes;
     private SortedDictionary<string, CacheChange>? _merged;
-    private CacheSnapshot? _mergedSnapshot;
+    private IReadOnlySet<string>? _mergedUnreadable;
 
     /// <summary>Completes when the handlers have received the first update, or when one of them continues asynchronously. Such a
     /// handler may wait for something that its caller does only after the start.</summary>
@@ -73,7 +73,7 @@ internal sealed class HandlerQueue(RecipeLog log, Func<CacheUpdate, IEnumerable<
     private void Merge(CacheUpdate update)
     {
         _merged ??= new(StringComparer.Ordinal);
-        _mergedSnapshot = update.Snapshot;
+        _mergedUnreadable = update.Unreadable;
         foreach (var change in update.Changes)
         {
             var whole = _merged.Remove(change.Path, out var earlier)
@@ -91,7 +91,7 @@ internal sealed class HandlerQueue(RecipeLog log, Func<CacheUpdate, IEnumerable<
             if (_updates.TryDequeue(out var update))
                 _bytes -= BytesOf(update);
             else if (_merged is not null)
-                (update, _merged, _mergedSnapshot) = (new CacheUpdate(_mergedSnapshot!, [.. _merged.Values]), null, null);
+                (update, _merged, _mergedUnreadable) = (new CacheUpdate(_mergedUnreadable!, [.. _merged.Values]), null, null);
             return update;
         }
     }

@@ -15,6 +15,7 @@ internal sealed class Candidates(string election)
         unchecked(NumberOf(one) - NumberOf(other)) is not 0 and var distance ? distance : string.CompareOrdinal(one, other));
 
     private readonly SortedSet<(long Czxid, string Path)> _readable = new(s_byCzxid);
+    private readonly Dictionary<string, Znode> _znodes = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _unreadable = new(s_byNumber);
 
     /// <summary>Takes the next update, and returns its leader; null if there is none.</summary>
@@ -24,19 +25,25 @@ internal sealed class Candidates(string election)
         {
             if (change.Before is { } before)
                 _readable.Remove((before.Stat.Czxid, change.Path));
+            _znodes.Remove(change.Path);
             _unreadable.Remove(change.Path);
             // The name of an unrelated znode can end with digits, too.
             if (change.Now is { } now && (now.Stat.EphemeralOwner != 0 || HasPrefix(change.Path)))
+            {
                 _readable.Add((now.Stat.Czxid, change.Path));
+                _znodes.Add(change.Path, now);
+            }
             else if (change.IsUnreadable && HasPrefix(change.Path))
+            {
                 _unreadable.Add(change.Path);
+            }
         }
-        if (update.Snapshot.Unreadable.Contains(election))
+        if (update.Unreadable.Contains(election))
             return new KnownLeader(election, Id: null);
         string? first = _readable.Count > 0 ? _readable.Min.Path : null;
         if (_unreadable.Min is { } hidden && (first is null || s_byNumber.Compare(hidden, first) < 0))
             return new KnownLeader(hidden, Id: null);
-        return first is null ? null : new KnownLeader(first, update.Snapshot.Find(first)!.Value.Text);
+        return first is null ? null : new KnownLeader(first, _znodes[first].Text);
     }
 
     private static bool IsNumbered(string path) => SequentialName.TryGetNumber(path, out _);

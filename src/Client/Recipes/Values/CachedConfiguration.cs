@@ -48,12 +48,12 @@ public sealed class CachedConfiguration<T> : IAsyncDisposable
 
     private void Apply(CacheUpdate update, CacheLog log)
     {
-        if (update.Snapshot.Unreadable.Count > 0)
+        if (update.Unreadable.Count > 0)
         {
             _view = _view! with { IsUnreadable = true };
             return;
         }
-        var view = Parse(update.Snapshot.Find(_cache.Path), out var failure);
+        var view = Parse(_cache.Snapshot.Find(_cache.Path), out var failure);
         if (failure is not null && _view is null)
             throw new JsonException($"cannot parse the data of {_cache.Path}: {failure.Message}", failure);
         if (failure is not null)

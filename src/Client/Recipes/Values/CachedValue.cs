@@ -27,7 +27,7 @@ public sealed class CachedValue : IAsyncDisposable
         _cache = new CacheFollower(client, path, CacheScope.Node, new CacheOptions
         {
             NeedsRoot = true,
-            Published = (update, _) => _lastReadable = update.Snapshot.Unreadable.Count == 0 ? update.Snapshot : _lastReadable,
+            Published = (update, _) => _lastReadable = update.Unreadable.Count == 0 ? _cache!.Snapshot : _lastReadable,
             Calls = changed is null ? null : update => update.Changes.Where(static change => !change.IsUnreadable)
                 .Select(change => new HandlerCall(path, () => changed(change.Now))),
         });

@@ -191,11 +191,12 @@ public sealed class SnapshotHistoryTests(ITestOutputHelper output)
 
     private async Task<CacheFollower> StartAsync(ICoordinationClient reader, (string Path, CacheScope Scope) cached)
     {
+        CacheFollower? cache = null;
         var options = new CacheOptions
         {
-            Published = (update, _) => _snapshots.Enqueue((cached.Path, cached.Scope, update.Snapshot)),
+            Published = (_, _) => _snapshots.Enqueue((cached.Path, cached.Scope, cache!.Snapshot)),
         };
-        var cache = new CacheFollower(reader, cached.Path, cached.Scope, options);
+        cache = new CacheFollower(reader, cached.Path, cached.Scope, options);
         await Wait.ForAsync(cache.StartAsync(default));
         return cache;
     }
