@@ -9,8 +9,8 @@ public interface IQueueWorker
     /// <see cref="QueueItem.MarkComplete"/>, the element is completed. Otherwise the element is retried, and finally becomes a dead
     /// letter.</summary>
     /// <param name="item">The element. Store its <see cref="QueueItem.Id"/> with the result to detect repeated work.</param>
-    /// <param name="cancellationToken">Cancelled when the claim of the element is lost, by the time limit, and when a stop of the
-    /// application cannot wait any longer.</param>
+    /// <param name="cancellationToken">Cancelled when the element is cancelled or its claim is lost, by the time limit, and when a
+    /// stop of the application cannot wait any longer.</param>
     Task ProcessAsync(QueueItem item, CancellationToken cancellationToken);
 }
 
@@ -21,7 +21,7 @@ public interface IQueueWorker<in T>
     /// <inheritdoc cref="IQueueWorker.ProcessAsync"/>
     /// <param name="element">The element.</param>
     /// <param name="item">Its id, its attempt and its claim.</param>
-    /// <param name="cancellationToken">Cancelled when the claim of the element is lost, by the time limit, and when a stop of the
-    /// application cannot wait any longer.</param>
+    /// <param name="cancellationToken">Cancelled when the element is cancelled or its claim is lost, by the time limit, and when a
+    /// stop of the application cannot wait any longer.</param>
     Task ProcessAsync(T element, QueueItem item, CancellationToken cancellationToken);
 }

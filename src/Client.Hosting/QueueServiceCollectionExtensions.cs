@@ -17,31 +17,24 @@ public static class QueueServiceCollectionExtensions
     private const string Root = "/queues";
     private const int MaxConcurrency = 1000;
 
-    // With the default delays, the last attempt is three hours after the first.
-    private const int DefaultAttempts = 15;
-
     /// <summary>Adds a <see cref="DistributedQueue"/> as a service whose key is its name.</summary>
     /// <param name="services">The services.</param>
     /// <param name="name">A name below <c>/queues</c>, or a path that starts with a slash. Its children <c>queue</c> and
     /// <c>claims</c> have the elements and the claims.</param>
-    /// <param name="options">The options; null for the defaults, or for those of another call with this name. Without
-    /// <see cref="DistributedQueueOptions.MaxAttempts"/>, an element has 15 attempts.</param>
-    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <param name="options">The options; null for the defaults, or for those of another call for this queue. If
+    /// <see cref="DistributedQueueOptions.MaxAttempts"/> is null, an element still has 15 attempts.</param>
+    /// <exception cref="ArgumentException">The name is invalid, or another call has given the queue other options.</exception>
     public static IServiceCollection AddQueue(
         this IServiceCollection services, string name, DistributedQueueOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         string path = RecurringJobServiceCollectionExtensions.PathOf(Root, name);
-        var queue = ServiceDescriptor.KeyedSingleton(name, (provider, _) => new DistributedQueue(
-            provider.GetRequiredService<ICoordinationClient>(), $"{path}/queue", $"{path}/claims",
-            (options ?? new DistributedQueueOptions()) with
-            {
-                MaxAttempts = options?.MaxAttempts ?? DefaultAttempts,
-                Logger = options?.Logger ?? provider.GetService<ILogger<DistributedQueue>>(),
-                TimeProvider = options?.TimeProvider ?? ApplicationClock.Of(provider),
-            }));
+        var queue = ServiceDescriptor.KeyedSingleton(name, (provider, _) => CreateQueue(provider, path));
         if (options is not null)
+        {
+            AddOptions(services, path, options);
             return services.Replace(queue);
+        }
         services.TryAdd(queue);
         return services;
     }
@@ -101,11 +94,42 @@ public static class QueueServiceCollectionExtensions
             new WorkerService<TWorker, T>(provider.GetRequiredKeyedService<DistributedQueue<T>>(name), concurrency, provider));
     }
 
+    // A name and a path can mean the same queue, so the path is the key of the options.
+    private static void AddOptions(IServiceCollection services, string path, DistributedQueueOptions options)
+    {
+        var earlier = services.Where(service => service.IsKeyedService && path.Equals(service.ServiceKey))
+            .Select(static service => service.KeyedImplementationInstance).OfType<QueueOptions>().FirstOrDefault();
+        if (earlier is null)
+        {
+            services.AddKeyedSingleton(path, new QueueOptions(options));
+        }
+        else if (earlier.Value != options)
+        {
+            throw new ArgumentException(
+                $"the queue {path} is registered twice with different options: pass all options in one of the calls",
+                nameof(options));
+        }
+    }
+
+    private static DistributedQueue CreateQueue(IServiceProvider provider, string path)
+    {
+        var options = provider.GetKeyedService<QueueOptions>(path)?.Value ?? new DistributedQueueOptions();
+        options = options with
+        {
+            MaxAttempts = options.MaxAttempts ?? DistributedQueueOptions.DefaultAttempts,
+            Logger = options.Logger ?? provider.GetService<ILogger<DistributedQueue>>(),
+            TimeProvider = options.TimeProvider ?? ApplicationClock.Of(provider),
+        };
+        return new DistributedQueue(provider.GetRequiredService<ICoordinationClient>(), $"{path}/queue", $"{path}/claims", options);
+    }
+
     private static void CheckConcurrency(int concurrency)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(concurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(concurrency, MaxConcurrency);
     }
+
+    private sealed record QueueOptions(DistributedQueueOptions Value);
 
     private sealed class WorkerService<TWorker>(DistributedQueue queue, int concurrency, IServiceProvider provider)
         : LoopService(provider)

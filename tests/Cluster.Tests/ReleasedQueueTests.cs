@@ -18,9 +18,7 @@ public sealed class ReleasedQueueTests
     [Fact]
     public async Task Both_versions_continue_the_elements_of_each_other()
     {
-        var context = new FolderContext(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
-        var released = context.LoadFromAssemblyName(new AssemblyName("Coordination.Client"));
-        Assert.NotEqual(typeof(DistributedQueue).Assembly, released);
+        var released = await LoadReleasedAsync();
         await using var silo = await SiloProcess.StartAsync();
         await using var oldClient = Connect(released, silo.HostAndPort);
         await using var newClient = Connect(typeof(DistributedQueue).Assembly, silo.HostAndPort);
@@ -32,6 +30,43 @@ public sealed class ReleasedQueueTests
             await LiveAsync([.. Enumerable.Range(0, 5).Select(step => queues[(versions >> step) & 1])], letters);
         await CompeteAsync(queues);
         Assert.Empty(await letters.ReadAsync().ToListAsync());
+    }
+
+    [Fact]
+    public async Task Both_versions_share_a_live_limit()
+    {
+        const int Limit = 3, Callers = 5, Takes = 20;
+        await using var silo = await SiloProcess.StartAsync();
+        await using var oldClient = Connect(await LoadReleasedAsync(), silo.HostAndPort);
+        await using var newClient = Connect(typeof(DistributedQueue).Assembly, silo.HostAndPort);
+        await ((CoordinationClient)newClient).CreateAsync("/limit", $"{Limit}");
+        var holders = new ConcurrentQueue<int>();
+        int holding = 0;
+
+        await Wait.ForAsync(Task.WhenAll(new object[] { oldClient, newClient }
+            .Select(static client => Create<DistributedSemaphore>(client.GetType().Assembly, client, "/limit", "/limit"))
+            .SelectMany(semaphore => Enumerable.Range(0, Callers).Select(_ => HoldAsync(semaphore)))));
+
+        Assert.InRange(holders.Max(), 2, Limit);
+
+        async Task HoldAsync(object semaphore)
+        {
+            for (int take = 0; take < Takes; take++)
+            {
+                await using var lease = (IAsyncDisposable)await ((dynamic)semaphore).AcquireAsync();
+                holders.Enqueue(Interlocked.Increment(ref holding));
+                await Task.Delay(Wait.Short);
+                Interlocked.Decrement(ref holding);
+            }
+        }
+    }
+
+    private static async Task<Assembly> LoadReleasedAsync()
+    {
+        var context = new FolderContext(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        var released = context.LoadFromAssemblyName(new AssemblyName("Coordination.Client"));
+        Assert.NotEqual(typeof(DistributedQueue).Assembly, released);
+        return released;
     }
 
     private static async Task LiveAsync(dynamic[] steps, DeadLetters letters)

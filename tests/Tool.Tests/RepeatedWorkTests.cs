@@ -79,7 +79,8 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Undo_keeps_the_ids_and_the_order_of_elements(bool usesBackup)
     {
-        var queue = new DistributedQueue(_client, "/work/queue", "/work/claims");
+        // With attempts, the delayed element would take the turn of a retry.
+        var queue = new DistributedQueue(_client, "/work/queue", "/work/claims", new() { MaxAttempts = null });
         List<Guid> ids = [await queue.PutAsync(default), await queue.PutAsync(default)];
         ids.Add(await queue.PutWithPriorityAsync(default, 7));
         ids.Add(await queue.PutDelayedAsync(default, DateTimeOffset.UnixEpoch));

@@ -50,10 +50,12 @@ internal sealed class ContenderNode
     /// <param name="data">The data, for other contenders to read.</param>
     /// <param name="cancellationToken">Cancels the wait. If the znode is created nevertheless, it is deleted again.</param>
     /// <param name="existing">An ancestor of the queue that is never created; null if all are.</param>
+    /// <param name="read">Sends reads directly after the create, instead of the one that fills <see cref="Names"/>. It is repeated
+    /// after a transient error.</param>
     /// <exception cref="NoNodeException">That ancestor does not exist.</exception>
     internal static async Task<ContenderNode> EnterAsync(
         ICoordinationClient client, string parent, string prefix, ReadOnlyMemory<byte> data,
-        CancellationToken cancellationToken, string? existing = null)
+        CancellationToken cancellationToken, string? existing = null, Func<Task>? read = null)
     {
         for (int missing = 0; ; missing++)
         {
@@ -79,7 +81,7 @@ internal sealed class ContenderNode
                 await creating.ConfigureAwait(false);
             }
             return await EphemeralNode.WaitOrReleaseAsync(
-                CreateAsync(client, parent, prefix, data), static node => node.LeaveAsync(), cancellationToken)
+                CreateAsync(client, parent, prefix, data, read), static node => node.LeaveAsync(), cancellationToken)
                 .ConfigureAwait(false);
         }
     }
@@ -138,10 +140,10 @@ internal sealed class ContenderNode
 
     /// <summary>Makes one attempt. If it fails, it leaves no znode.</summary>
     private static async Task<ContenderNode> CreateAsync(
-        ICoordinationClient client, string parent, string prefix, ReadOnlyMemory<byte> data)
+        ICoordinationClient client, string parent, string prefix, ReadOnlyMemory<byte> data, Func<Task>? read)
     {
         string protection = SequentialName.NewProtectedPrefix();
-        Task<ZnodeChildren>? listing = null;
+        Task<IReadOnlyList<string>>? listing = null;
         CreatedZnode created;
         bool isListed = true;
         try
@@ -162,8 +164,8 @@ internal sealed class ContenderNode
         {
             isListed &= !(listing!.Exception?.InnerException is CoordinationException failure && Retry.IsTransient(failure));
             if (!isListed)
-                listing = Attempts.RunAsync(client, () => client.GetChildrenAsync(parent).AsTask(), CancellationToken.None);
-            var names = (await listing.ConfigureAwait(false)).Names;
+                listing = Attempts.RunAsync(client, ListAsync, CancellationToken.None);
+            var names = await listing.ConfigureAwait(false);
             var place = await ContenderPlace.FindAsync(client, parent, created, names).ConfigureAwait(false);
             return new ContenderNode(client, parent, created.Path[(parent.Length + 1)..], created.Stat, session, names, place);
         }
@@ -178,9 +180,17 @@ internal sealed class ContenderNode
         async ValueTask<CreatedZnode> SendAsync(CreateOptions options)
         {
             var creating = client.CreateAsync($"{parent}/{protection}{prefix}", data, options).AsTask();
-            listing = client.GetChildrenAsync(parent).AsTask();
+            listing = ListAsync();
             await ((Task)listing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return await creating.ConfigureAwait(false);
+        }
+
+        async Task<IReadOnlyList<string>> ListAsync()
+        {
+            if (read is null)
+                return (await client.GetChildrenAsync(parent).ConfigureAwait(false)).Names;
+            await read().ConfigureAwait(false);
+            return [];
         }
     }
 }

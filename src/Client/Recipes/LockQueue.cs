@@ -44,8 +44,8 @@ internal static class LockQueue
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(client, losses, cancellationToken).ConfigureAwait(false);
-            var node = await ContenderNode.EnterAsync(
-                client, options.Parent, options.Prefix, options.Data, cancellationToken, options.Existing).ConfigureAwait(false);
+            var node = await ContenderNode.EnterAsync(client, options.Parent, options.Prefix, options.Data, cancellationToken)
+                .ConfigureAwait(false);
             var outcome = Outcome.Lost;
             try
             {
@@ -136,8 +136,4 @@ internal static class LockQueue
 /// <param name="IsShared">Whether the lock is shared.</param>
 internal sealed record LockQueueOptions(
     string Parent, string Prefix, LockQueue.Predecessor Predecessor, ReadOnlyMemory<byte> Data = default,
-    TimeSpan LockDelay = default, bool IsShared = false)
-{
-    /// <summary>An ancestor of the parent that is never created; null if all are.</summary>
-    internal string? Existing { get; init; }
-}
+    TimeSpan LockDelay = default, bool IsShared = false);

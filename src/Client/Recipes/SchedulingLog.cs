@@ -56,8 +56,14 @@ internal sealed partial class SchedulingLog(ILogger? logger)
         "Job {Path}: the schedule '{Own}' yields to '{Stored}' of other instances. Give all instances the same time zone")]
     internal partial void ZonesDiffer(string path, JobSchedule own, string stored);
 
-    [LoggerMessage(68, LogLevel.Warning, "Queue {Path}: lost the claim or the lease of element {Id}; the element runs again")]
+    [LoggerMessage(
+        68, LogLevel.Warning, "Queue {Path}: lost the claim or the lease of element {Id}; it runs again unless it was cancelled")]
     internal partial void ElementLost(string path, Guid id);
+
+    [LoggerMessage(
+        90, LogLevel.Error,
+        "Queue {Path}: cannot count attempts, so a failing element blocks the queue. Permit writes and creates there. {Reason}")]
+    internal partial void AttemptsNotCounted(string path, string reason);
 
     [LoggerMessage(69, LogLevel.Warning, "The count {Path} {Problem}, so no lease is granted until it is set")]
     internal partial void CountIsInvalid(string path, string problem);

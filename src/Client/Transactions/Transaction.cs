@@ -112,6 +112,12 @@ public sealed class Transaction
 
     internal void AddAll(Transaction other) => _operations.AddRange(other._operations);
 
+    internal void Clear()
+    {
+        _operations.Clear();
+        RequiredSession = null;
+    }
+
     private Transaction Add(TransactionOperation operation)
     {
         ChrootPath.ToServer(string.Empty, operation.Path);

@@ -21,13 +21,13 @@ public sealed class LiveLimitTests(Servers servers) : ClientTest(servers)
         var semaphore = new DistributedSemaphore(client, $"{_path}/semaphore", Limit);
         var first = await semaphore.AcquireAsync();
         var waiting = semaphore.AcquireAsync();
-        await LeasesAsync(client, $"{_path}/semaphore", 2);
+        await WaiterAsync(client, $"{_path}/semaphore");
         await Wait.AssertPendingAsync(waiting);
         await SetAsync(client, " 2\n");
         var second = await Wait.ForAsync(waiting);
 
         waiting = semaphore.AcquireAsync();
-        await LeasesAsync(client, $"{_path}/semaphore", 3);
+        await WaiterAsync(client, $"{_path}/semaphore");
         await SetAsync(client, "0");
         await first.DisposeAsync();
         Assert.Null(await semaphore.TryAcquireAsync(TimeSpan.Zero));
@@ -69,7 +69,7 @@ public sealed class LiveLimitTests(Servers servers) : ClientTest(servers)
         var semaphore = new DistributedSemaphore(client, Limit, countPath: Limit);
         await using var held = await semaphore.AcquireAsync();
         var waiting = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => semaphore.AcquireAsync()));
-        await Wait.UntilAsync(async () => await client.CountDescendantsAsync(Limit) == 7);
+        await WaiterAsync(client, Limit);
 
         await client.DeleteRecursiveAsync(Limit);
 
@@ -148,6 +148,30 @@ public sealed class LiveLimitTests(Servers servers) : ClientTest(servers)
         Assert.Empty(await OptionalRead.ChildrenAsync(client, $"{Limit}/leases", default));
     }
 
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Idle_workers_fill_their_limit_when_a_backlog_arrives(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await SetAsync(client, "40");
+        var queue = Queue(client, "a");
+        int started = 0;
+        await using var workers = new Running(stop => Task.WhenAll(Enumerable.Range(0, 50).Select(_ => queue.RunAsync(
+            (_, token) =>
+            {
+                Interlocked.Increment(ref started);
+                return Task.Delay(Timeout.Infinite, token);
+            },
+            stop))));
+
+        await queue.PutAllAsync(new ReadOnlyMemory<byte>[100], client.BeginTransaction());
+
+        await Wait.UntilAsync(() => started >= 40);
+        await WaiterAsync(client, Limit);
+        Assert.Equal(40, started);
+    }
+
     [Fact]
     public async Task Lost_lease_cancels_the_work()
     {
@@ -170,6 +194,9 @@ public sealed class LiveLimitTests(Servers servers) : ClientTest(servers)
 
     private static Task LeasesAsync(ICoordinationClient client, string semaphore, int count) =>
         Wait.UntilAsync(async () => (await OptionalRead.ChildrenAsync(client, $"{semaphore}/leases", default)).Count == count);
+
+    private static Task WaiterAsync(ICoordinationClient client, string semaphore) =>
+        Wait.UntilAsync(async () => (await OptionalRead.ChildrenAsync(client, $"{semaphore}/locks", default)).Count == 1);
 
     private DistributedQueue Queue(ICoordinationClient client, string name) =>
         new(client, $"{_path}/{name}/queue", $"{_path}/{name}/claims", new() { MaxAttempts = 3, LimitPath = Limit });

@@ -131,5 +131,6 @@ public sealed class QueueClaimTests(Servers servers) : ClientTest(servers)
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queue.TakeAsync(limit.Token));
     }
 
-    private DistributedQueue Queue(ICoordinationClient client) => new(client, $"{_path}/queue", $"{_path}/claims");
+    private DistributedQueue Queue(ICoordinationClient client) =>
+        new(client, $"{_path}/queue", $"{_path}/claims", new() { MaxAttempts = null });
 }

@@ -87,7 +87,7 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         await queue.PutAsync("one"u8.ToArray());
         var lost = await TakeAsync(queue, "one", 1);
         await client.DeleteAsync($"{_path}/claims/queue-0000000000");
-        var item = await TakeAsync(queue, "one", 1);
+        var item = await TakeAsync(queue, "one", 2);
         lost.AddSuccessor(next, "lost"u8.ToArray());
         item.AddSuccessor(next, "two"u8.ToArray());
         Assert.Equal((false, true), (await lost.CompleteAsync(), await item.CompleteAsync()));
@@ -122,7 +122,7 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         await using var client = await ConnectAsync(kind);
         var queue = Queue(client, _twice);
         await Assert.ThrowsAsync<ArgumentException>(async () => await queue.PutAsync(new byte[1_000_001]));
-        await Queue(client, new()).PutAsync(new byte[1_048_400]);
+        await Queue(client, new() { MaxAttempts = null }).PutAsync(new byte[1_048_400]);
         await queue.PutAsync(default);
         await client.CreateAsync($"{_path}/queue/queue-0000000001/child", "");
         string largest = new('x', 1_000_000);

@@ -13,7 +13,8 @@ public sealed class QueueTransactionTests(Servers servers) : ClientTest(servers)
     public async Task Each_put_returns_the_id_that_the_consumer_gets(ServerKind kind)
     {
         await using var client = await ConnectAsync(kind);
-        var queue = new DistributedQueue(client, $"{_path}/queue", $"{_path}/claims");
+        // With attempts, the delayed element would take the turn of a retry.
+        var queue = new DistributedQueue(client, $"{_path}/queue", $"{_path}/claims", new() { MaxAttempts = null });
         List<Guid> ids = [await queue.PutAsync(default)];
         ids.AddRange(await queue.PutAllAsync([default, default], client.BeginTransaction().Create($"{_path}/along")));
         ids.Add(await queue.PutWithPriorityAsync(default, 1));

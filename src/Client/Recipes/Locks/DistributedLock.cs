@@ -8,7 +8,7 @@ namespace Coordination.Client.Recipes;
 /// can be shared by any number of callers, each of which is a separate contender.</remarks>
 public sealed class DistributedLock
 {
-    private const string Prefix = "lock-";
+    internal const string Prefix = "lock-";
 
     private readonly ICoordinationClient _client;
     private readonly string _path;
@@ -36,9 +36,6 @@ public sealed class DistributedLock
     /// <exception cref="ArgumentOutOfRangeException">The delay is negative or longer than an hour.</exception>
     public TimeSpan LockDelay { get; init => field = LockDelayMarker.Check(value); }
 
-    /// <inheritdoc cref="LockQueueOptions.Existing"/>
-    internal string? Existing { get; init; }
-
     /// <summary>Acquires the lock. Waits as long as necessary, across lost connections and ended sessions.</summary>
     /// <param name="cancellationToken">Cancels the wait, and removes the contender from the queue.</param>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
@@ -63,8 +60,7 @@ public sealed class DistributedLock
     /// <returns>Null if the lock is not free and <paramref name="mayWait"/> is false.</returns>
     internal async Task<LockHandle?> AttemptAsync(bool mayWait, CancellationToken cancellationToken) =>
         await LockQueue.AcquireAsync(
-            _client, new LockQueueOptions(_path, Prefix, LockQueue.Previous, _data, LockDelay) { Existing = Existing }, mayWait,
-            cancellationToken)
+            _client, new LockQueueOptions(_path, Prefix, LockQueue.Previous, _data, LockDelay), mayWait, cancellationToken)
             .ConfigureAwait(false) is { } node ? new LockHandle(_client, node) : null;
 
     /// <summary>Lists the descriptions of the contenders, starting with the holder.</summary>

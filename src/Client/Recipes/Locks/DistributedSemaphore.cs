@@ -4,18 +4,18 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client.Recipes;
 
 /// <summary>A fair, distributed semaphore. Its number of leases is fixed, or the data of a znode.</summary>
-/// <remarks>Compatible with Curator's <c>InterProcessSemaphoreV2</c>: one contender at a time waits for a free lease, under a lock.
-/// The number of leases must be the same for all users.</remarks>
+/// <remarks>With a fixed number, it is compatible with Curator's <c>InterProcessSemaphoreV2</c>: one contender at a time waits for
+/// a free lease, under a lock. The number of leases must be the same for all users.</remarks>
 public sealed class DistributedSemaphore
 {
-    private const string Prefix = "lease-";
+    internal const string Prefix = "lease-";
 
     private readonly ICoordinationClient _client;
     private readonly string _path;
     private readonly string _leases;
     private readonly DistributedLock _lock;
     private readonly int _count;
-    private readonly LeaseCount? _liveCount;
+    private readonly LiveSemaphore? _live;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -36,13 +36,15 @@ public sealed class DistributedSemaphore
     /// <paramref name="path"/>. Lowering the number ends no lease. While the znode is missing or invalid, no lease is granted, and
     /// the client logs a warning.</param>
     public DistributedSemaphore(ICoordinationClient client, string path, string countPath)
+        : this(client, path, countPath, logger: null)
+    {
+    }
+
+    internal DistributedSemaphore(ICoordinationClient client, string path, string countPath, ILogger? logger)
         : this(client, path)
     {
-        _liveCount = new LeaseCount(client, ChrootPath.ToServer(string.Empty, countPath));
-        // A contender creates the parents of its znodes as containers. If it created the count in this way, the server would later
-        // delete the number that an operator has set there.
-        if (_leases.StartsWith($"{_liveCount.Path}/", StringComparison.Ordinal))
-            _lock = new DistributedLock(client, $"{_path}/locks") { Existing = _liveCount.Path };
+        var count = new LeaseCount(client, ChrootPath.ToServer(string.Empty, countPath), logger);
+        _live = new LiveSemaphore(client, _leases, $"{_path}/locks", count);
     }
 
     private DistributedSemaphore(ICoordinationClient client, string path)
@@ -65,13 +67,10 @@ public sealed class DistributedSemaphore
         Lost,
     }
 
-    /// <summary>Receives the problems of the count; null for the client's log.</summary>
-    internal ILogger? Logger { get; init; }
-
     /// <summary>Acquires a lease. Waits as long as necessary, as <see cref="DistributedLock.AcquireAsync"/> does.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     public Task<LockHandle> AcquireAsync(CancellationToken cancellationToken = default) =>
-        LockActivity.RunAsync(_path, () => QueueAsync(cancellationToken));
+        LockActivity.RunAsync(_path, () => _live?.AcquireAsync(cancellationToken) ?? QueueAsync(cancellationToken));
 
     /// <summary>Acquires a lease within a timeout.</summary>
     /// <param name="timeout">The timeout, as for <see cref="DistributedLock.TryAcquireAsync"/>. With <see cref="TimeSpan.Zero"/>,
@@ -81,7 +80,8 @@ public sealed class DistributedSemaphore
     public Task<LockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => TimedAcquisition.TryAsync(
         async (mayWait, token) => mayWait
             ? await AcquireAsync(token).ConfigureAwait(false)
-            : await LockActivity.RunAsync(_path, () => AcquireFreeAsync(token)).ConfigureAwait(false),
+            : await LockActivity.RunAsync(_path, () => _live?.AcquireFreeAsync(token) ?? AcquireFreeAsync(token))
+                .ConfigureAwait(false),
         _path, _client, timeout, cancellationToken);
 
     private async Task<LockHandle> QueueAsync(CancellationToken cancellationToken)
@@ -89,16 +89,8 @@ public sealed class DistributedSemaphore
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
-            await WaitForCountAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                if (await TakeUnderLockAsync(cancellationToken).ConfigureAwait(false) is { } lease)
-                    return lease;
-            }
-            catch (NoNodeException) when (_lock.Existing is not null)
-            {
-                // The count was deleted with the contenders below it.
-            }
+            if (await TakeUnderLockAsync(cancellationToken).ConfigureAwait(false) is { } lease)
+                return lease;
         }
     }
 
@@ -125,27 +117,16 @@ public sealed class DistributedSemaphore
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
-            if (await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) == 0)
-                return null;
-            try
-            {
-                var taking = TakeAsync(mayWait: false, CancellationToken.None, cancellationToken);
-                var (outcome, lease) = await taking.ConfigureAwait(false);
-                if (outcome != Outcome.Lost)
-                    return lease;
-            }
-            catch (NoNodeException) when (_lock.Existing is not null)
-            {
-                return null;
-            }
+            var (outcome, lease) = await TakeAsync(mayWait: false, CancellationToken.None, cancellationToken).ConfigureAwait(false);
+            if (outcome != Outcome.Lost)
+                return lease;
         }
     }
 
     private async Task<(Outcome Outcome, LockHandle? Lease)> TakeAsync(
         bool mayWait, CancellationToken lockLost, CancellationToken cancellationToken)
     {
-        var node = await ContenderNode.EnterAsync(_client, _leases, Prefix, default, cancellationToken, _lock.Existing)
-            .ConfigureAwait(false);
+        var node = await ContenderNode.EnterAsync(_client, _leases, Prefix, default, cancellationToken).ConfigureAwait(false);
         var outcome = Outcome.Lost;
         try
         {
@@ -165,10 +146,9 @@ public sealed class DistributedSemaphore
         }
     }
 
-    // The count is read after the leases. So a lease that was released after the count was lowered admits no contender.
     private async Task<Outcome> WaitAsync(ContenderNode node, bool mayWait, CancellationToken cancellationToken)
     {
-        var outcome = OutcomeOf(node, node.Names, await ReadCountAsync(null, cancellationToken).ConfigureAwait(false));
+        var outcome = OutcomeOf(node, node.Names);
         if (outcome != Outcome.NoneFree || !mayWait)
             return outcome;
         TimedAcquisition.NoteBlocked();
@@ -181,8 +161,7 @@ public sealed class DistributedSemaphore
                 var leases = await Attempts.RunAsync(
                     _client, () => _client.GetChildrenAsync(_leases, signal.Notify, cancellationToken).AsTask(), cancellationToken)
                     .ConfigureAwait(false);
-                int count = await ReadCountAsync(signal.Notify, cancellationToken).ConfigureAwait(false);
-                outcome = OutcomeOf(node, leases.Names, count);
+                outcome = OutcomeOf(node, leases.Names);
                 if (outcome != Outcome.NoneFree)
                     return outcome;
                 await signal.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -191,42 +170,12 @@ public sealed class DistributedSemaphore
         finally
         {
             _client.Forget(_leases, signal.Notify);
-            if (_liveCount is not null)
-                _client.Forget(_liveCount.Path, signal.Notify);
         }
     }
 
-    private async Task WaitForCountAsync(CancellationToken cancellationToken)
-    {
-        if (_liveCount is null || await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) > 0)
-            return;
-        TimedAcquisition.NoteBlocked();
-        var signal = new ChangeSignal();
-        try
-        {
-            while (await ReadCountAsync(signal.Notify, cancellationToken).ConfigureAwait(false) == 0)
-            {
-                await signal.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
-                signal.Reset();
-            }
-        }
-        finally
-        {
-            _client.Forget(_liveCount.Path, signal.Notify);
-        }
-    }
-
-    private async ValueTask<int> ReadCountAsync(Action<WatchEvent>? watcher, CancellationToken cancellationToken)
-    {
-        if (_liveCount is null)
-            return _count;
-        var log = new SchedulingLog(Logger ?? RecipeLog.Of(_client).Logger);
-        return await _liveCount.ReadAsync(watcher, log, cancellationToken).ConfigureAwait(false) ?? 0;
-    }
-
-    private static Outcome OutcomeOf(ContenderNode node, IReadOnlyList<string> names, int count) =>
+    private Outcome OutcomeOf(ContenderNode node, IReadOnlyList<string> names) =>
         !names.Contains(node.Name, StringComparer.Ordinal) ? Outcome.Lost
-        : !IsAmongFirst(names, node, count) ? Outcome.NoneFree
+        : !IsAmongFirst(names, node, _count) ? Outcome.NoneFree
         : node.Session.IsAlive ? Outcome.Acquired
         : Outcome.Lost;
 

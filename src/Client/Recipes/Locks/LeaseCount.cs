@@ -1,9 +1,13 @@
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Recipes;
 
 /// <summary>The number of leases of a semaphore, as decimal text in a znode.</summary>
-internal sealed class LeaseCount(ICoordinationClient client, string path)
+/// <param name="client">The client.</param>
+/// <param name="path">The znode.</param>
+/// <param name="logger">Receives the problems of the number; null for the client's log.</param>
+internal sealed class LeaseCount(ICoordinationClient client, string path, ILogger? logger)
 {
     private string? _reported;
 
@@ -16,18 +20,34 @@ internal sealed class LeaseCount(ICoordinationClient client, string path)
 
     /// <summary>Reads the number, and logs each new problem with it.</summary>
     /// <param name="watcher">Notified when the znode changes or appears; null for no watch.</param>
-    /// <param name="log">The log.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>Null if it is missing or invalid.</returns>
-    internal async Task<int?> ReadAsync(Action<WatchEvent>? watcher, SchedulingLog log, CancellationToken cancellationToken)
+    /// <returns>0 if it is missing or invalid.</returns>
+    internal async Task<int> ReadAsync(Action<WatchEvent>? watcher, CancellationToken cancellationToken)
     {
         var znode = await Attempts.RunAsync(client, () => ReadZnodeAsync(watcher, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
         int? count = znode is { } found ? Parse(found) : null;
         string? problem = count is not null ? null : znode is null ? "does not exist" : "is not a whole number from 0";
         if (Interlocked.Exchange(ref _reported, problem) != problem && problem is not null)
-            log.CountIsInvalid(path, problem);
-        return count;
+            new SchedulingLog(logger ?? RecipeLog.Of(client).Logger).CountIsInvalid(path, problem);
+        return count ?? 0;
+    }
+
+    internal async Task WaitUntilPositiveAsync(CancellationToken cancellationToken)
+    {
+        var signal = new ChangeSignal();
+        try
+        {
+            while (await ReadAsync(signal.Notify, cancellationToken).ConfigureAwait(false) == 0)
+            {
+                await signal.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+                signal.Reset();
+            }
+        }
+        finally
+        {
+            client.Forget(path, signal.Notify);
+        }
     }
 
     private async Task<Znode?> ReadZnodeAsync(Action<WatchEvent>? watcher, CancellationToken cancellationToken)

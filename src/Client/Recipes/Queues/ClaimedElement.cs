@@ -12,22 +12,33 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
 
     internal ClientSession Session => claim.Session;
 
+    /// <summary>False if the element returns to its place after a failure, because the queue or the permissions allow no more.
+    /// </summary>
+    internal bool IsCounted { get; init; } = true;
+
+    /// <summary>The part of the element's name for its priority; empty if it has none.</summary>
+    internal string Priority => ElementName.PriorityOf(claim.Name);
+
     /// <exception cref="FormatException">The znode is not a single element.</exception>
-    internal QueueItem ToItem(LockHandle? lease) => new(QueueElement.Decode(znode.Data))
+    internal QueueItem ToItem(LockHandle? lease)
     {
-        Element = this,
-        Id = _id,
-        Attempt = attempt,
-        FencingToken = claim.FencingToken,
-        Lease = lease,
-        LostToken = lease?.LostToken ?? claim.Session.Ended,
-    };
+        var data = QueueElement.Decode(znode.Data);
+        var watch = new ClaimWatch(_client, claim, lease);
+        return new QueueItem(data)
+        {
+            Element = this,
+            Id = _id,
+            Attempt = attempt,
+            FencingToken = claim.FencingToken,
+            Lease = lease,
+            Watch = watch,
+            LostToken = watch.LostToken,
+        };
+    }
 
     internal Task<bool> CompleteAsync(Completion completion, CancellationToken cancellationToken)
     {
-        // A client has one session at a time, so the other one has ended, or the claim is lost.
-        if (completion.Operations.RequiredSession is { } required && required != Session && Session.End == SessionEnd.None)
-            throw new SessionExpiredException("multi", claim.ElementPath);
+        CheckSession(completion.Operations);
         return EndAsync("completed", token => TryCompleteAsync(completion, token), cancellationToken);
     }
 
@@ -41,23 +52,47 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
     internal Task ReleaseAsync() => ReturnAsync(() => RetryAsync("released", TimeSpan.Zero, attempt - 1));
 
     /// <summary>Moves the element to the dead letters.</summary>
-    internal async Task BuryAsync(string reason)
+    /// <param name="reason">Why it has failed.</param>
+    /// <param name="operations">The operations of the worker that are applied with the move; null for none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    internal async Task<bool> BuryAsync(
+        string reason, Transaction? operations = null, CancellationToken cancellationToken = default)
     {
-        var cause = new DeadLetterCause(ElementName.PriorityOf(claim.Name), attempt, SchedulingRules.Shorten(reason), _id);
+        operations ??= new Transaction();
+        CheckSession(operations);
+        var cause = new DeadLetterCause(Priority, attempt, SchedulingRules.Shorten(reason), _id);
         string path = queue.DeadLetters.PathOf(claim.FencingToken);
-        if (await ReplaceAsync("dead", along => DeadLetters.Add(along, path, znode.Data, cause)).ConfigureAwait(false))
+        bool isDead = await EndAsync("dead", token => TryMoveAsync(AddTo, operations.Count, token), cancellationToken)
+            .ConfigureAwait(false);
+        if (isDead)
             queue.Log.ElementIsDead(queue.Path, path, cause.Reason);
+        return isDead;
+
+        void AddTo(Transaction transaction)
+        {
+            transaction.AddAll(operations);
+            DeadLetters.Add(transaction, path, znode.Data, cause);
+        }
+    }
+
+    // A client has one session at a time, so the other one has ended, or the claim is lost.
+    private void CheckSession(Transaction operations)
+    {
+        if (operations.RequiredSession is { } required && required != Session && Session.End == SessionEnd.None)
+            throw new SessionExpiredException("multi", claim.ElementPath);
     }
 
     private Task<bool> RetryAsync(string outcome, TimeSpan delay, int attempts)
     {
         string name = ElementName.Retry(claim.Name, znode.Stat.Ctime, queue.Time.GetUtcNow() + delay, attempts, _id);
-        return ReplaceAsync(outcome, along => along.Create($"{queue.Path}/{name}", znode.Data, CreateOptions.PersistentSequential));
+        return EndAsync(outcome, token => TryMoveAsync(AddTo, 0, token), CancellationToken.None);
+
+        void AddTo(Transaction along) => along.Create($"{queue.Path}/{name}", znode.Data, CreateOptions.PersistentSequential);
     }
 
     private async Task ReturnAsync(Func<Task> move)
     {
-        if (queue.Options.MaxAttempts is not null)
+        if (IsCounted)
         {
             try
             {
@@ -76,9 +111,6 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
         }
         await claim.ReleaseAsync().ConfigureAwait(false);
     }
-
-    private Task<bool> ReplaceAsync(string outcome, Action<Transaction> along) =>
-        EndAsync(outcome, token => TryMoveAsync(along, token), CancellationToken.None);
 
     private async Task<bool> EndAsync(
         string outcome, Func<CancellationToken, Task<bool>> write, CancellationToken cancellationToken)
@@ -105,23 +137,28 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
 
     private async Task<bool> TryCompleteAsync(Completion completion, CancellationToken cancellationToken)
     {
-        int count = completion.Operations.Count;
         while (true)
         {
             try
             {
-                return await TryReplaceAsync(completion.AddTo, count, cancellationToken).ConfigureAwait(false);
+                return await TryReplaceAsync(completion.AddTo, completion.Operations.Count, cancellationToken)
+                    .ConfigureAwait(false);
             }
             catch (TransactionFailedException failure) when (failure.Index >= QueueClaim.OwnOperations)
             {
-                // The worker knows its operations by their indexes in its own transaction.
-                int index = failure.Index - QueueClaim.OwnOperations;
-                if (index < count)
-                    throw new TransactionFailedException(index, failure.Reason);
+                ThrowIfOfWorker(failure, completion.Operations.Count);
                 if (!completion.TryAdapt(failure))
                     throw;
             }
         }
+    }
+
+    // The worker knows its operations by their indexes in its own transaction.
+    private static void ThrowIfOfWorker(TransactionFailedException failure, int operationsOfWorker)
+    {
+        int index = failure.Index - QueueClaim.OwnOperations;
+        if (index < operationsOfWorker)
+            throw new TransactionFailedException(index, failure.Reason);
     }
 
     // If the claim has disappeared with the element while the session lives, an earlier attempt has succeeded.
@@ -129,19 +166,23 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
         await claim.TryDeleteAsync(along, cancellationToken, plainOperations).ConfigureAwait(false) || (claim.MayBeDeleted
             && !await claim.HasElementAsync(cancellationToken).ConfigureAwait(false) && claim.Session.End == SessionEnd.None);
 
-    private async Task<bool> TryMoveAsync(Action<Transaction> along, CancellationToken cancellationToken)
+    private async Task<bool> TryMoveAsync(Action<Transaction> along, int operationsOfWorker, CancellationToken cancellationToken)
     {
         // The server deletes an empty container at any time, so each parent can be missing more than once.
         for (var missing = new List<string>(); ;)
         {
             try
             {
-                return await TryReplaceAsync(along, 0, cancellationToken).ConfigureAwait(false);
+                return await TryReplaceAsync(along, operationsOfWorker, cancellationToken).ConfigureAwait(false);
             }
-            catch (TransactionFailedException failure) when (
-                failure is { Reason: NoNodeException, Index: >= QueueClaim.OwnOperations, Path: { } path }
-                && missing.Count(other => other == path) < Retry.MaxMissing)
+            catch (TransactionFailedException failure) when (failure.Index >= QueueClaim.OwnOperations)
             {
+                ThrowIfOfWorker(failure, operationsOfWorker);
+                if (failure is not { Reason: NoNodeException, Path: { } path }
+                    || missing.Count(other => other == path) >= Retry.MaxMissing)
+                {
+                    throw;
+                }
                 missing.Add(path);
                 await EnsureParentAsync(RecipeCreate.ParentOf(path), cancellationToken).ConfigureAwait(false);
             }

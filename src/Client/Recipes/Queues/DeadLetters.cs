@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>An element that has used up its attempts.</summary>
+/// <summary>An element that has used up its attempts, or has failed permanently.</summary>
 /// <param name="Name">The name of its znode.</param>
 /// <param name="Data">The data of the element.</param>
 /// <param name="Attempts">How often it was taken.</param>

@@ -36,7 +36,7 @@ public sealed class DistributedQueue
         _limit = options.MaxBacklog is { } max ? new BacklogLimit(client, Path, max) : null;
     }
 
-    /// <summary>The elements that have used up their <see cref="DistributedQueueOptions.MaxAttempts"/>.</summary>
+    /// <summary>The elements that have used up their attempts, or have failed permanently.</summary>
     public DeadLetters DeadLetters { get; }
 
     internal ICoordinationClient Client { get; }
@@ -114,6 +114,19 @@ public sealed class DistributedQueue
         ReadOnlyMemory<byte> element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
         PutAsync(ElementName.Delayed(notBefore), element, cancellationToken);
 
+    /// <summary>Removes an element from the queue. If an attempt is running, its token is cancelled within about a second, and its
+    /// completion writes nothing.</summary>
+    /// <remarks>The call lists the names of all elements. If the element is not in the queue, it also reads each Stat.</remarks>
+    /// <param name="id">The id that the element's put has returned.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>False if the element is not in the queue, for example because it is completed or a dead letter.</returns>
+    /// <exception cref="ArgumentException">The id is empty.</exception>
+    /// <exception cref="ConnectionLossException">The element may have been removed. The call can be repeated.</exception>
+    /// <exception cref="TimeoutException">The element has failed again before each of 20 attempts to remove it.</exception>
+    public Task<bool> CancelAsync(Guid id, CancellationToken cancellationToken = default) => id == Guid.Empty
+        ? throw new ArgumentException("the id is empty", nameof(id))
+        : new ElementCancellation(Client, Path, id).RunAsync(cancellationToken);
+
     /// <summary>Claims the next element. Waits as long as necessary, across lost connections and ended sessions.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     public Task<QueueItem> TakeAsync(CancellationToken cancellationToken = default) => _consumer.TakeAsync(cancellationToken);
@@ -122,11 +135,12 @@ public sealed class DistributedQueue
     /// once.</summary>
     /// <param name="work">Processes an element. If it returns before its token is cancelled, or after
     /// <see cref="QueueItem.MarkComplete"/>, the element is completed. Otherwise the attempt has failed, unless the consumer stops.
-    /// The token is cancelled when the claim is lost, by the time limit, and by <paramref name="cancellationToken"/>.</param>
+    /// The token is cancelled with <see cref="QueueItem.LostToken"/>, by the time limit, and by
+    /// <paramref name="cancellationToken"/>.</param>
     /// <param name="cancellationToken">Stops the consumer. The call waits for the running work, and up to 5 seconds for the
     /// servers.</param>
-    /// <exception cref="InvalidOperationException">The queue has no <see cref="DistributedQueueOptions.MaxAttempts"/>, so an
-    /// element that always fails would block it.</exception>
+    /// <exception cref="InvalidOperationException"><see cref="DistributedQueueOptions.MaxAttempts"/> is null, so an
+    /// element that always fails would block the queue.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the queue.</exception>
     public Task RunAsync(Func<QueueItem, CancellationToken, Task> work, CancellationToken cancellationToken) =>

@@ -47,6 +47,10 @@ public sealed class DistributedQueue<T>
     public ValueTask<Guid> PutDelayedAsync(T element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
         TraceAsync(() => Untyped.PutDelayedAsync(Encode(element), notBefore, cancellationToken));
 
+    /// <inheritdoc cref="DistributedQueue.CancelAsync"/>
+    public Task<bool> CancelAsync(Guid id, CancellationToken cancellationToken = default) =>
+        Untyped.CancelAsync(id, cancellationToken);
+
     /// <inheritdoc cref="DistributedQueue.RunAsync(Func{QueueItem, CancellationToken, Task}, CancellationToken)"/>
     public Task RunAsync(Func<T, QueueItem, CancellationToken, Task> work, CancellationToken cancellationToken) =>
         RunAsync(work, CancellationToken.None, cancellationToken);

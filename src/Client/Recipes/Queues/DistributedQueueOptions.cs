@@ -8,9 +8,12 @@ namespace Coordination.Client.Recipes;
 /// concurrency of 1. Retries that are due alternate with the other elements, whatever their priority.</remarks>
 public sealed record DistributedQueueOptions
 {
-    /// <summary>How often an element is taken before it becomes a dead letter, at least 1. Each take counts, even if its consumer
-    /// dies. With the default of null, an element that is not completed returns to its place at once, without a limit.</summary>
-    public int? MaxAttempts { get; init => field = CheckPositive(value, nameof(MaxAttempts)); }
+    // With the default delays, the last attempt is three hours after the first.
+    internal const int DefaultAttempts = 15;
+
+    /// <summary>How often an element is taken before it becomes a dead letter, at least 1; 15 by default. Each take counts, even if
+    /// its consumer dies. With null, an element that is not completed returns to its place at once, without a limit.</summary>
+    public int? MaxAttempts { get; init => field = CheckPositive(value, nameof(MaxAttempts)); } = DefaultAttempts;
 
     /// <summary>With <see cref="MaxAttempts"/>, how long an element waits after its first failure. The time doubles with each
     /// attempt. Up to 30 days; a second by default.</summary>

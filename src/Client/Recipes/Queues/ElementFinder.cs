@@ -36,9 +36,10 @@ internal sealed class ElementFinder(DistributedQueue queue)
         return claim;
     }
 
-    /// <summary>Looks for an element that is due and free, without claiming it.</summary>
+    /// <summary>Looks for elements that are due and free, without claiming one.</summary>
+    /// <returns>How many it has found. The queue can have more, unless the result is 0.</returns>
     /// <inheritdoc cref="ClaimAsync"/>
-    internal async Task<bool> HasFreeAsync(QueueWait? wait, CancellationToken cancellationToken)
+    internal async Task<int> CountFreeAsync(QueueWait? wait, CancellationToken cancellationToken)
     {
         bool isOnSilo = await WatchOnSiloAsync(wait, cancellationToken).ConfigureAwait(false);
         long now = Now;
@@ -51,12 +52,13 @@ internal sealed class ElementFinder(DistributedQueue queue)
                 ? await ListAfterAsync(after, taken.Count + QueueWait.MaxDelayed, cancellationToken).ConfigureAwait(false)
                 : (await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false), false);
             var free = names.Where(name => IsElement(name) && !taken.Contains(name)).ToList();
-            if (free.Exists(name => ElementName.TimeOf(name) <= now))
-                return true;
+            int due = free.Count(name => ElementName.TimeOf(name) <= now);
+            if (due > 0)
+                return due;
             if (free.Count > 0 || !hasMore)
             {
                 wait?.SetDelayed(free, hasMore);
-                return false;
+                return 0;
             }
             after = names[^1];
         }

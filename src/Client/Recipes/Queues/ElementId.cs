@@ -28,6 +28,9 @@ internal static class ElementId
     internal static Guid Of(ICoordinationClient client, string path, Stat stat) =>
         Of($"{(client as CoordinationClient)?.Chroot}{path}", stat.Czxid, stat.Ctime);
 
+    /// <summary>Returns the creation time in an id, in milliseconds since 1970.</summary>
+    internal static long TimeOf(Guid id) => (long)(BinaryPrimitives.ReadUInt64BigEndian(id.ToByteArray(bigEndian: true)) >> 16);
+
     /// <summary>Returns the ids of the elements of one transaction; empty ones if they cannot be known.</summary>
     internal static async Task<IReadOnlyList<Guid>> OfAllAsync(
         ICoordinationClient client, IReadOnlyList<CreateResult> elements, CancellationToken cancellationToken)

@@ -97,11 +97,11 @@ internal static class ElementName
     internal static long TimeOf(string name) => name.Split('|') is [_, var digits, _]
         && long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long time) ? time : 0;
 
+    internal static int CounterOf(string name) =>
+        int.TryParse(name.AsSpan(CounterStart(name)), CultureInfo.InvariantCulture, out int counter) ? counter : 0;
+
     private static int CounterStart(string name) =>
         HasOverflowed(name) ? name.LastIndexOf('-') : Math.Max(0, name.Length - CounterLength);
-
-    private static int CounterOf(string name) =>
-        int.TryParse(name.AsSpan(CounterStart(name)), CultureInfo.InvariantCulture, out int counter) ? counter : 0;
 
     private static string[] KeptParts(string name) => name.Split('~') is [_, _, var rest] ? rest.Split('_') : [];
 }

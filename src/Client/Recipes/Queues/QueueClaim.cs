@@ -22,6 +22,8 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
 
     internal string Name => name;
 
+    internal string Path => _path;
+
     /// <summary>The czxid of the element, when it has been read. Its name does not identify it: if the queue is deleted and created
     /// again, the names start from 0.</summary>
     internal long ElementCzxid { get; set; }

@@ -22,7 +22,7 @@ internal sealed class QueueWorker(
     {
         BackgroundRequests.Begin();
         if (queue.Options.MaxAttempts is null)
-            throw new InvalidOperationException($"a worker needs the option MaxAttempts for the queue {queue.Path}");
+            throw new InvalidOperationException($"a worker needs a limit of attempts, but MaxAttempts of {queue.Path} is null");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, cancelled);
         while (true)
         {
@@ -78,7 +78,7 @@ internal sealed class QueueWorker(
             await RunWithinLimitAsync(item, work).ConfigureAwait(false);
             return CompleteAsync(item);
         }
-        catch (Exception exception) when (item.LostToken.IsCancellationRequested)
+        catch (Exception exception) when (item.IsLost)
         {
             queue.Log.WorkInterrupted(queue.Path, exception);
             queue.Log.ElementLost(queue.Path, item.Id);
@@ -128,8 +128,7 @@ internal sealed class QueueWorker(
     {
         await work.Run(interrupted).ConfigureAwait(false);
         // The work can observe each source of its token before the token itself is cancelled.
-        bool isInterrupted =
-            interrupted.IsCancellationRequested || cancelled.IsCancellationRequested || item.LostToken.IsCancellationRequested;
+        bool isInterrupted = interrupted.IsCancellationRequested || cancelled.IsCancellationRequested || item.IsLost;
         if (isInterrupted && !item.IsMarkedComplete)
             throw SchedulingRules.ReturnedAfterCancellation();
     }
@@ -155,6 +154,13 @@ internal sealed class QueueWorker(
     private async Task FailAsync(QueueItem item, Exception failure)
     {
         queue.Log.ElementFailed(queue.Path, item.Attempt, item.Id, failure);
+        // An element whose attempts are not counted is free again at once, so its claim provides the delay.
+        if (item.Element is { IsCounted: false })
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, cancelled);
+            await Task.Delay(queue.Options.RetryDelay, queue.Time, either.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
         await item.FailAsync(FailureText.Of(failure)).ConfigureAwait(false);
     }
 

@@ -67,15 +67,30 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
         Assert.Empty(await OptionalRead.ChildrenAsync(client, "/tasks/queue", default));
     }
 
+    [Fact]
+    public async Task Invalid_task_fails_its_run()
+    {
+        await using var client = await ConnectAsync(Options(ServerKind.Silo, NewPath()));
+        await client.EnsurePathAsync("/runs/42");
+        var tasks = new DistributedQueue(client, "/tasks/queue", "/tasks/claims");
+        await tasks.PutAsync(default);
+        var item = await tasks.TakeAsync();
+        var cancellationToken = item.LostToken;
+        // example: permanent
+        var along = client.BeginTransaction().SetData("/runs/42", "failed"u8.ToArray());
+        await item.FailPermanentlyAsync("the input has no header", along, cancellationToken);
+        // end
+        Assert.Equal("failed", (await client.GetDataAsync("/runs/42")).Text);
+    }
+
     private static async Task JoinAsync(ICoordinationClient client, CancellationToken cancellationToken)
     {
         // example: join
         await client.EnsurePathAsync("/quotas/tasks", cancellationToken: cancellationToken);
         await client.SetDataAsync("/quotas/tasks", "2", cancellationToken: cancellationToken);
         await client.EnsurePathAsync("/runs", cancellationToken: cancellationToken);
-        var tasks = new DistributedQueue(
-            client, "/tasks/queue", "/tasks/claims", new() { MaxAttempts = 15, LimitPath = "/quotas/tasks" });
-        var joins = new DistributedQueue(client, "/joins/queue", "/joins/claims", new() { MaxAttempts = 15 });
+        var tasks = new DistributedQueue(client, "/tasks/queue", "/tasks/claims", new() { LimitPath = "/quotas/tasks" });
+        var joins = new DistributedQueue(client, "/joins/queue", "/joins/claims");
 
         // The run and its first two tasks are created together.
         await tasks.PutAllAsync(

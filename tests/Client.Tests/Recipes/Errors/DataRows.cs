@@ -96,13 +96,42 @@ internal static class DataRows
                 await trial.Observer.CreateAsync(trial.Path + "/limit", "1");
                 await trial.Observer.CreateAsync(trial.Path + "/done");
             },
-            MayIgnore = LockRows.IsOptional,
+            MayIgnore = LockRows.IsOptionalWithCount,
             Check = static async trial =>
             {
                 int done = (await trial.Observer.GetDataAsync(trial.Path + "/done")).Version;
                 trial.AssertEffects(done);
                 Assert.Equal((2 - done, done), (await CountAsync(trial, "/queue"), await CountAsync(trial, "/next/queue")));
             },
+        },
+        new("permanent failure", "QueueItem.FailPermanentlyAsync", static async (trial, _) =>
+        {
+            await using var item = await Queue(trial, trial.Client).TakeAsync();
+            var along = trial.Client.BeginTransaction().SetData(trial.Path + "/failed", default);
+            trial.Done(await item.FailPermanentlyAsync("invalid", along));
+        })
+        {
+            Prepare = static async trial =>
+            {
+                await Queue(trial, trial.Observer).PutAllAsync([_data, _data], trial.Observer.BeginTransaction());
+                await trial.Observer.CreateAsync(trial.Path + "/failed");
+            },
+            Check = static async trial =>
+            {
+                int failed = (await trial.Observer.GetDataAsync(trial.Path + "/failed")).Version;
+                trial.AssertEffects(failed);
+                Assert.Equal((2 - failed, failed), (await CountAsync(trial, "/queue"), await CountAsync(trial, "/queue-dead")));
+            },
+        },
+        new("cancellation", "DistributedQueue.CancelAsync", static async (trial, _) =>
+        {
+            var id = await Queue(trial, trial.Observer).PutAsync(_data);
+            Assert.True(await Queue(trial, trial.Client).CancelAsync(id));
+            trial.Done();
+        })
+        {
+            MayReport = RecipeRow.Always,
+            Check = static async trial => trial.AssertEffects(trial.Callers - await CountAsync(trial, "/queue")),
         },
         new("dead letters", "DeadLetters.ReadAsync DeadLetters.PutBackAsync", static async (trial, _) =>
         {
@@ -299,7 +328,7 @@ internal static class DataRows
         request.Method is nameof(ICoordinationClient.GetDataAsync) or nameof(ICoordinationClient.GetChildrenAsync);
 
     private static DistributedQueue Queue(Trial trial, ICoordinationClient client) =>
-        new(client, trial.Path + "/queue", trial.Path + "/claims");
+        new(client, trial.Path + "/queue", trial.Path + "/claims", new() { MaxAttempts = null });
 
     private static DistributedQueue Retrying(Trial trial, ICoordinationClient client, int number) => new(
         client, $"{trial.Path}/queue{number}", $"{trial.Path}/claims{number}",

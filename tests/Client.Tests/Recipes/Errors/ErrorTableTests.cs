@@ -24,6 +24,7 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
         "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick", "CronSchedule.FindTimeZone",
         "QueueItem.AddSuccessor", "RecurringJobServiceCollectionExtensions.AddRecurringJobs", "QueueItem.MarkComplete",
         "JobTick.MarkComplete", "CacheSnapshot.TryGet", "CacheSnapshot.GetChildren", "CacheSnapshot.IsUnreadable",
+        "QueueItem.AddSuccessorWithPriority", "QueueItem.ResetTransaction",
     ];
 
     // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.

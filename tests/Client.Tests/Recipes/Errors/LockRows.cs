@@ -9,7 +9,10 @@ internal static class LockRows
     private static readonly JobSchedule _hourly = JobSchedule.Every(TimeSpan.FromHours(1));
     private static readonly DateTimeOffset _tick = DateTimeOffset.UtcNow;
 
-    public static IEnumerable<RecipeRow> All => Rows.Select(static row => row with { MayIgnore = IsOptional });
+    public static IEnumerable<RecipeRow> All => Rows.Select(static row => row with
+    {
+        MayIgnore = request => IsOptional(request) || row.MayIgnore(request),
+    });
 
     private static RecipeRow[] Rows =>
     [
@@ -35,6 +38,22 @@ internal static class LockRows
                 caller == 0 ? Both(trial).TryAcquireReadAsync(Wait.Timeout) : Both(trial).TryAcquireWriteAsync(Wait.Timeout)),
         Lock("semaphore", "DistributedSemaphore.AcquireAsync",
             static async (trial, _) => await new DistributedSemaphore(trial.Client, trial.Path, 1).AcquireAsync()),
+        new("live semaphore", "DistributedSemaphore.AcquireAsync DistributedSemaphore.TryAcquireAsync", static async (trial, _) =>
+        {
+            var semaphore = new DistributedSemaphore(trial.Client, trial.Path, trial.Path);
+            await using var held = await new DistributedSemaphore(trial.Observer, trial.Path, trial.Path).AcquireAsync();
+            var waiting = semaphore.AcquireAsync();
+            await Wait.UntilAsync(async () =>
+                waiting.IsCompleted || await trial.Observer.ExistsAsync($"{trial.Path}/locks") is { NumChildren: > 0 });
+            await held.DisposeAsync();
+            await using (var lease = await waiting)
+                await trial.HoldAsync(lease.FencingToken, () => lease.IsHeld);
+            await using var free = await semaphore.TryAcquireAsync(TimeSpan.Zero);
+        })
+        {
+            Prepare = static async trial => await trial.Observer.CreateAsync(trial.Path, "1"),
+            MayIgnore = IsOptionalWithCount,
+        },
         new("multi-lock", "DistributedMultiLock.AcquireAsync DistributedMultiLock.TryAcquireAsync MultiLockHandle.DisposeAsync",
             static async (trial, caller) =>
             {
@@ -163,6 +182,10 @@ internal static class LockRows
     // The watch of a holder on its own znode, and the list that is sent together with a create that fails.
     internal static bool IsOptional(SentRequest request) =>
         request.Method is nameof(ICoordinationClient.ExistsAsync) or nameof(ICoordinationClient.GetChildrenAsync);
+
+    // The count is also read together with a create that fails.
+    internal static bool IsOptionalWithCount(SentRequest request) =>
+        IsOptional(request) || (request.Method == nameof(ICoordinationClient.GetDataAsync) && !request.Path.Contains("/queue"));
 
     private static DistributedReadWriteLock Both(Trial trial) => new(trial.Client, trial.Path);
 

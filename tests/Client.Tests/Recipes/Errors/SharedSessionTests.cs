@@ -167,5 +167,5 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
     }
 
     private static DistributedQueue Queue(ICoordinationClient client, string path) =>
-        new(client, path + "/queue", path + "/claims");
+        new(client, path + "/queue", path + "/claims", new() { MaxAttempts = null });
 }
