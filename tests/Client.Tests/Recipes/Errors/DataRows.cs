@@ -123,15 +123,19 @@ internal static class DataRows
                 Assert.Equal((2 - failed, failed), (await CountAsync(trial, "/queue"), await CountAsync(trial, "/queue-dead")));
             },
         },
-        new("cancellation", "DistributedQueue.CancelAsync", static async (trial, _) =>
+        new("cancellation", "DistributedQueue.CancelAsync", static async (trial, caller) =>
         {
-            var id = await Queue(trial, trial.Observer).PutAsync(_data);
-            Assert.True(await Queue(trial, trial.Client).CancelAsync(id));
+            await Retrying(trial, trial.Observer, caller).PutAsync(_data);
+            // A wrapper does not know the root of its client, so it computes other ids than the observer.
+            string path = $"{trial.Path}/queue{caller}/queue-0000000000";
+            var id = ElementId.Of(trial.Client, path, (await trial.Observer.ExistsAsync(path))!.Value);
+            Assert.True(await Retrying(trial, trial.Client, caller).CancelAsync(id));
             trial.Done();
         })
         {
             MayReport = RecipeRow.Always,
-            Check = static async trial => trial.AssertEffects(trial.Callers - await CountAsync(trial, "/queue")),
+            Check = static async trial =>
+                trial.AssertEffects(trial.Callers - await CountAsync(trial, "/queue0") - await CountAsync(trial, "/queue1")),
         },
         new("dead letters", "DeadLetters.ReadAsync DeadLetters.PutBackAsync", static async (trial, _) =>
         {
