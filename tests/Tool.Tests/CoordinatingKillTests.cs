@@ -58,6 +58,24 @@ public sealed class CoordinatingKillTests(Servers servers)
         Assert.Equal("ended ", run.Text);
     }
 
+    // Without CAP_KILL, even root cannot signal the processes of another user, as an ordinary user cannot after sudo.
+    [Fact]
+    public async Task Lost_lock_reports_work_that_cannot_be_stopped()
+    {
+        SkipException.ThrowIf(!Environment.IsPrivilegedProcess, "needs root");
+        var run = await RunAsync("""
+            echo 'echo $$ >ready; exec setpriv --reuid 60001 sleep 300' >program
+            setpriv --bounding-set -kill --inh-caps -kill coordination lock /unstoppable --grace 1 -- bash program >log 2>&1 &
+            await_file ready
+            until grep -q '^Uid:.60001' /proc/$(cat ready)/status; do sleep 0.1; done
+            coordination rm -r --yes /unstoppable >&2
+            wait $!
+            runs $(cat ready) && tail -n 1 log
+            kill -KILL $(cat ready)
+            """);
+        Assert.Contains("was lost, but bash, or a process that it has started, cannot be stopped and still runs", run.Text);
+    }
+
     // The script behaves as su does, which needs root.
     [Fact]
     public async Task Work_in_another_session_ends_before_a_terminated_tool()

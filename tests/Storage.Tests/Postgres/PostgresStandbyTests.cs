@@ -134,6 +134,21 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
         await _database.Log.ConfirmPrimaryAsync();
     }
 
+    // Barman receives the WAL as a standby does, and differs only in its name.
+    [Fact]
+    public async Task Barman_is_no_standby()
+    {
+        await using var receiver = await PostgresServer.StartStandbyAsync(_server);
+        await Wait.UntilAsync(async () => (await _database.ExamineAsync(default)).OnlyAsynchronousStandbys == 1);
+
+        await receiver.SetAsync(
+            "primary_conninfo", $"host=127.0.0.1 port={_server.Port} user=coordination application_name=barman_receive_wal");
+
+        await Wait.UntilAsync(async () =>
+            (await _server.QueryAsync("SELECT application_name FROM pg_stat_replication")) == "barman_receive_wal");
+        Assert.Equal(0, (await _database.ExamineAsync(default)).OnlyAsynchronousStandbys);
+    }
+
     [Fact]
     public async Task Standbys_are_reported_until_one_is_synchronous()
     {
