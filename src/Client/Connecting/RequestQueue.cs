@@ -71,6 +71,18 @@ internal sealed class RequestQueue(ClientContext context)
             Submit(request, CancellationToken.None);
     }
 
+    /// <summary>Removes a cancelled request if it still waits, which makes room for another one.</summary>
+    internal void Withdraw(PendingRequest request, OperationCanceledException cancellation)
+    {
+        lock (_gate)
+        {
+            if (request.Place is not { List: not null } place)
+                return;
+            _waiting.Remove(place);
+            request.Fail(cancellation);
+        }
+    }
+
     /// <summary>Sends requests on a new connection. Under the gate.</summary>
     internal void Connect(ServerConnection connection) => _connection = connection;
 
@@ -117,8 +129,8 @@ internal sealed class RequestQueue(ClientContext context)
         {
             var request = unanswered[i];
             bool mayBeApplied = !request.IsSafeToResend && connection.MayHaveBeenSent(request);
-            if (_rejection is not null || request.IsConnectionScoped || (mayBeApplied && request.Number == 0)
-                || request.ConnectionLosses >= MaxConnectionLosses)
+            bool isAbandoned = _rejection is not null || request.IsCompleted || request.ConnectionLosses >= MaxConnectionLosses;
+            if (isAbandoned || request.IsConnectionScoped || (mayBeApplied && request.Number == 0))
             {
                 request.Fail(new ConnectionLossException(
                     request.Name, request.ClientPath, RequestOutcome.Unknown, connection.Reason));
@@ -126,7 +138,7 @@ internal sealed class RequestQueue(ClientContext context)
             }
             // Servers take a write for a repetition if its number is not above the last one, so the order must not change.
             request.MayBeApplied |= mayBeApplied;
-            _waiting.AddFirst(request);
+            request.Place = _waiting.AddFirst(request);
         }
     }
 
@@ -194,6 +206,7 @@ internal sealed class RequestQueue(ClientContext context)
             return;
         }
         request.StartActivity();
+        request.Queue = this;
         Exception? failure;
         ServerConnection? toFlush = null;
         lock (_gate)
@@ -219,8 +232,6 @@ internal sealed class RequestQueue(ClientContext context)
     private CoordinationException? Enqueue(PendingRequest request)
     {
         if (_waiting.Count >= _options.MaxWaiting)
-            FailWaiting(static waiting => waiting.IsCompleted, static _ => new OperationCanceledException());
-        if (_waiting.Count >= _options.MaxWaiting)
         {
             return new CoordinationException(
                 ErrorCode.ThrottledOperation, request.Name, request.ClientPath, $"fewer than {_options.MaxWaiting} waiting requests",
@@ -228,7 +239,7 @@ internal sealed class RequestQueue(ClientContext context)
         }
         request.Session = _session;
         request.Timestamp = _time.GetTimestamp();
-        _waiting.AddLast(request);
+        request.Place = _waiting.AddLast(request);
         return null;
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Coordination.Client.Connecting;
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Errors;
 using Coordination.Protocol;
@@ -64,6 +65,12 @@ internal abstract class PendingRequest
 
     /// <summary>The server to which it was sent last; null if it was not sent.</summary>
     internal ServerAddress? Server { get; set; }
+
+    /// <summary>The queue to which it was submitted; null if it has bypassed the queue.</summary>
+    internal RequestQueue? Queue { get; set; }
+
+    /// <summary>Its place in the queue, which belongs to no list once the request has left. Accessed under the gate.</summary>
+    internal LinkedListNode<PendingRequest>? Place { get; set; }
 
     internal int Xid { get; private set; }
 
@@ -277,6 +284,7 @@ internal abstract class PendingRequest<TResult> : PendingRequest, IValueTaskSour
         _isAnswered = false;
         Session = null;
         Server = null;
+        Queue = null;
         ConnectionLosses = 0;
         Volatile.Write(ref _isCompleted, 0);
         Recycle();
@@ -290,11 +298,14 @@ internal abstract class PendingRequest<TResult> : PendingRequest, IValueTaskSour
         _cancellation = cancellationToken.UnsafeRegister(static request => ((PendingRequest<TResult>)request!).Cancel(), this);
     }
 
-    // Releases only the caller. The request stays in its queue, since a response may still come.
+    // A request in flight stays with its connection, since a response may still come.
     private void Cancel()
     {
-        if (TryComplete())
-            SetException(new OperationCanceledException(_cancellationToken));
+        if (!TryComplete())
+            return;
+        var cancellation = new OperationCanceledException(_cancellationToken);
+        Queue?.Withdraw(this, cancellation);
+        SetException(cancellation);
     }
 
     private bool TryComplete() => Interlocked.Exchange(ref _isCompleted, 1) == 0;
