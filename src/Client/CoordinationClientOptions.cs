@@ -23,8 +23,8 @@ public sealed record CoordinationClientOptions
     /// <remarks>It is no identity: it need not be unique, and ACLs ignore it. It is not sent to Apache ZooKeeper.</remarks>
     public string ClientName { get; init; } = ClientNames.Default;
 
-    /// <summary>The requested session timeout. The server adjusts it to its own limits, usually 2 to 20 ticks. 10 seconds by
-    /// default.</summary>
+    /// <summary>The requested session timeout. The server adjusts it to its own limits, usually 2 to 20 ticks, and the client
+    /// then logs a warning. 10 seconds by default.</summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout of one connection attempt, including TLS, login and attaching the session. 5 seconds by

@@ -15,6 +15,7 @@ internal sealed class SessionManager : IAsyncDisposable
     private readonly List<Credential> _credentials;
     private TaskCompletionSource<ClientSession>? _attached;
     private TaskCompletionSource? _connected;
+    private int _reportedTimeout;
 
     internal SessionManager(ClientContext context, RequestQueue requests)
     {
@@ -146,6 +147,8 @@ internal sealed class SessionManager : IAsyncDisposable
             _context.Log.Opened(session.Id, server, timeout);
         else
             _context.Log.Attached(session.Id, server, timeout);
+        if (!attachment.IsReadOnly)
+            ReportChangedTimeout(server, response.TimeoutMilliseconds);
         return connection;
     }
 
@@ -234,6 +237,15 @@ internal sealed class SessionManager : IAsyncDisposable
         _context.States.Enter(SessionState.Connected, session.Id);
         _attached?.TrySetResult(session);
         _attached = null;
+    }
+
+    // Servers can have different limits, so each connection is checked.
+    private void ReportChangedTimeout(ServerAddress server, int milliseconds)
+    {
+        bool isChanged = milliseconds != (int)_options.SessionTimeout.TotalMilliseconds;
+        if (isChanged && milliseconds != _reportedTimeout)
+            _context.Log.TimeoutChanged(server, _options.SessionTimeout, TimeSpan.FromMilliseconds(milliseconds));
+        _reportedTimeout = milliseconds;
     }
 
     private async Task<ClientSession> WaitAsync(Task<ClientSession> attached, CancellationToken cancellationToken)
