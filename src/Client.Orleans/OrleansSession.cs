@@ -16,7 +16,8 @@ namespace Coordination.Client;
 /// and locks do not: see <see cref="Ended"/>.</para>
 /// <para>For a slow reader of watches, the client buffers up to 8 MB for the first path, and down to about 1 MB for further paths.
 /// The session leaves a frozen silo after two fifths of its timeout.</para>
-/// <para>Unlike those of a TCP client, its heartbeats need the thread pool, so a starved pool can end the session.</para></remarks>
+/// <para>Unlike those of a TCP client, its heartbeats need the thread pool. So while blocking work starves the pool, the session
+/// raises the pool's minimum to 800 threads.</para></remarks>
 public sealed class OrleansSession : IAsyncDisposable
 {
     private readonly IGrainFactory _grains;

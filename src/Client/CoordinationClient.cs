@@ -24,7 +24,8 @@ namespace Coordination.Client;
 /// run none of your code. A session therefore survives a starved thread pool and a blocked watcher, until 64 MB of responses are
 /// unread. <c>Ended</c> and the <c>LostToken</c> of locks are cancelled without the pool, too.</para>
 /// <para>Responses, watchers, <c>StateChanged</c> and reconnecting need the thread pool. So do the heartbeats of a client that
-/// connects through Orleans or has its own <c>TimeProvider</c>. The client logs a warning when the pool is starved.</para>
+/// connects through Orleans or has its own <c>TimeProvider</c>. While the pool is starved, a client that connects through
+/// Orleans raises the pool's minimum to 800 threads. Every client logs a warning if the pool stays starved.</para>
 /// <para><c>IsAlive</c> and <c>IsHeld</c> use a monotonic clock, which continues while the process is paused, but not while its
 /// machine is suspended. When the client gives a session up by that clock, it closes the session as soon as it reaches a server. So
 /// the old ephemeral znodes do not block the next session.</para>
@@ -72,8 +73,7 @@ public sealed class CoordinationClient : ICoordinationClient
         _connections = new ConnectionLoop(_context, _requests, _sessions);
         _children = new ChildReader(this, _sessions, _requests, _chroot);
         _changes = new ChangeWatcher(this, _sessions, _requests, _context.Feeds, _chroot);
-        if (LoggerFactory is not null)
-            PoolMonitor.Instance.Add(LoggerFactory);
+        PoolMonitor.Instance.Add(LoggerFactory, dependsOnPool: Transport is IClusterTransport);
         _connections.Start();
     }
 
@@ -402,8 +402,7 @@ public sealed class CoordinationClient : ICoordinationClient
     private async Task CloseAsync()
     {
         IsDisposed = true;
-        if (LoggerFactory is not null)
-            PoolMonitor.Instance.Remove(LoggerFactory);
+        PoolMonitor.Instance.Remove(LoggerFactory, dependsOnPool: Transport is IClusterTransport);
         await _sessions.CloseAsync().ConfigureAwait(false);
         await _connections.StopAsync().ConfigureAwait(false);
         await _sessions.DisposeAsync().ConfigureAwait(false);

@@ -6,6 +6,11 @@ if (args is [WaitingHost.Argument, var gateways, var waitsForSilo])
     await WaitingHost.RunAsync(gateways, bool.Parse(waitsForSilo));
     return;
 }
+if (args is [BlockingLeader.Argument, var servers, var setsMinimum])
+{
+    await BlockingLeader.RunAsync(servers, bool.Parse(setsMinimum));
+    return;
+}
 
 // Contends for a lock and a leadership in a process that a test can suspend, until it receives stop. IContenderChannel describes
 // the messages.

@@ -46,8 +46,9 @@ internal sealed class StarvedServices(IContenderChannel channel) : ILoggerProvid
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        if (formatter(state, exception).Contains("thread pool is starved", StringComparison.Ordinal))
-            channel.Send("warned");
+        string message = formatter(state, exception);
+        if (message.Contains("thread pool is starved", StringComparison.Ordinal))
+            channel.Send(message.Contains("cannot add threads", StringComparison.Ordinal) ? "warned of the limit" : "warned");
     }
 
     public void Dispose()

@@ -1,9 +1,10 @@
+using System.Diagnostics;
 using Coordination.Client.Contender;
 using Coordination.Client.Tests.Faults;
 
 namespace Coordination.Client.Tests.Hosting.Services;
 
-/// <summary>Hosted services in a process whose thread pool runs nothing.</summary>
+/// <summary>Hosted services in a process whose thread pool is blocked.</summary>
 [Trait("Length", "long")]
 public sealed class StarvedServiceTests
 {
@@ -22,7 +23,8 @@ public sealed class StarvedServiceTests
         await using var holder = ContenderProcess.Start(0, servers, TimeSpan.Zero, stores);
         HashSet<string> missing =
         [
-            "warned", "lost lead", .. Enumerable.Range(0, StarvedServices.Partitions).Select(static i => $"lost partition-{i}"),
+            transport == Transport.Tcp ? "warned" : "warned of the limit", "lost lead",
+            .. Enumerable.Range(0, StarvedServices.Partitions).Select(static i => $"lost partition-{i}"),
         ];
 
         while (missing.Count > 0)
@@ -34,5 +36,23 @@ public sealed class StarvedServiceTests
             else if (words[0] == "holds")
                 await silo.StopAsync();
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Orleans_client_keeps_its_lead_beside_blocking_calls_and_withdraws_its_threads(bool setsMinimum)
+    {
+        await using var silo = await TestSilo.StartAsync();
+        string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host ? host : "dotnet";
+        string assembly = Path.Combine(AppContext.BaseDirectory, "Coordination.Client.Contender.dll");
+        using var timeout = new CancellationTokenSource(2 * Wait.Timeout);
+
+        await using var leader = new ChildProcess(
+            new ProcessStartInfo(dotnet, [assembly, BlockingLeader.Argument, silo.GatewayConnectionString, $"{setsMinimum}"]));
+
+        Assert.Equal("held True, minimum 800", await leader.Lines.ReadAsync(timeout.Token));
+        Assert.Equal(
+            setsMinimum ? $"minimum {BlockingLeader.OwnMinimum}" : "held True, restored", await leader.Lines.ReadAsync(timeout.Token));
     }
 }
