@@ -143,10 +143,13 @@ public sealed class OrleansSession : IAsyncDisposable
     /// <summary>Gets a ticket for direct calls of the grains, after all earlier requests. Their paths have no root.</summary>
     /// <remarks>When the session has moved to another silo, writes with the ticket fail with SESSIONMOVED. When the password
     /// of its login was removed, all calls fail with CONNECTIONLOSS. Get another ticket in both cases. Do not keep the session
-    /// alive with the ticket, which would take the session away from this object.</remarks>
-    public Task<SessionTicket> GetTicketAsync(CancellationToken cancellationToken = default) => _client.ReadAsync(
-        OperationCode.Ticket, "ticket", "/", (ref body, zxid) => TypedCalls.ReadTicket(ref body, zxid) with { ClientName = _name },
-        cancellationToken);
+    /// alive with the ticket, which would take the session away from this object. After this call, the session no longer moves to
+    /// an emptier silo by itself.</remarks>
+    public Task<SessionTicket> GetTicketAsync(CancellationToken cancellationToken = default)
+    {
+        _client.Pin();
+        return ReadTicketAsync(cancellationToken);
+    }
 
     /// <summary>Closes the session, which deletes its ephemeral znodes and ends its watches.</summary>
     public ValueTask DisposeAsync()
@@ -155,13 +158,17 @@ public sealed class OrleansSession : IAsyncDisposable
         return _client.DisposeAsync();
     }
 
+    private Task<SessionTicket> ReadTicketAsync(CancellationToken cancellationToken) => _client.ReadAsync(
+        OperationCode.Ticket, "ticket", "/", (ref body, zxid) => TypedCalls.ReadTicket(ref body, zxid) with { ClientName = _name },
+        cancellationToken);
+
     private async Task<NumberBlock> TakeOnceAsync(string counter, int count, CancellationToken cancellationToken)
     {
         // An Orleans client knows no grain class before it has connected.
         if (_client.Session is null)
             await WaitForSessionAsync(counter, cancellationToken).ConfigureAwait(false);
         var sequencer = _grains.GetGrain<ISequencerGrain>(0);
-        return await _counters.TakeAsync(sequencer, counter, count, () => GetTicketAsync(cancellationToken)).ConfigureAwait(false);
+        return await _counters.TakeAsync(sequencer, counter, count, () => ReadTicketAsync(cancellationToken)).ConfigureAwait(false);
     }
 
     private async Task WaitForSessionAsync(string counter, CancellationToken cancellationToken)

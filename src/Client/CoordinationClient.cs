@@ -25,7 +25,8 @@ namespace Coordination.Client;
 /// unread. <c>Ended</c> and the <c>LostToken</c> of locks are cancelled without the pool, too.</para>
 /// <para>Responses, watchers, <c>StateChanged</c> and reconnecting need the thread pool. So do the heartbeats of a client that
 /// connects through Orleans or has its own <c>TimeProvider</c>. While the pool is starved, a client that connects through
-/// Orleans raises the pool's minimum to 800 threads. Every client logs a warning if the pool stays starved.</para>
+/// Orleans, or that is just moving to another silo, raises the pool's minimum to 800 threads. Every client logs a warning if the
+/// pool stays starved.</para>
 /// <para><c>IsAlive</c> and <c>IsHeld</c> use a monotonic clock, which continues while the process is paused, but not while its
 /// machine is suspended. When the client gives a session up by that clock, it closes the session as soon as it reaches a server. So
 /// the old ephemeral znodes do not block the next session.</para>
@@ -43,6 +44,7 @@ public sealed class CoordinationClient : ICoordinationClient
     private readonly ClientContext _context;
     private readonly RequestQueue _requests;
     private readonly SessionManager _sessions;
+    private readonly SessionMover _mover;
     private readonly ConnectionLoop _connections;
     private readonly WatchTable _watches;
     private readonly StateStream _states;
@@ -70,7 +72,9 @@ public sealed class CoordinationClient : ICoordinationClient
         _context = new ClientContext(options, target, _watches, _states, _log);
         _requests = new RequestQueue(_context);
         _sessions = new SessionManager(_context, _requests);
-        _connections = new ConnectionLoop(_context, _requests, _sessions);
+        var connector = new Connector(_context, _requests, _sessions);
+        _mover = new SessionMover(_context, _requests, connector);
+        _connections = new ConnectionLoop(_context, _requests, _sessions, connector, _mover);
         _children = new ChildReader(this, _sessions, _requests, _chroot);
         _changes = new ChangeWatcher(this, _sessions, _requests, _context.Feeds, _chroot);
         PoolMonitor.Instance.Add(LoggerFactory, dependsOnPool: Transport is IClusterTransport);
@@ -247,11 +251,10 @@ public sealed class CoordinationClient : ICoordinationClient
         string path, AddWatchMode mode, Action<WatchEvent> watcher, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(watcher);
-        // A caller can watch a path twice with the same delegate, and dispose each watch separately.
-        var own = new Action<WatchEvent>(watchEvent => watcher(watchEvent));
-        await _requests.SendVoidAsync(new AddWatchRequest(_chroot, path, mode, _watches, own), cancellationToken)
+        var watch = new PersistentWatch(_requests, _watches, _chroot, path, AddWatchRequest.KindOf(mode), watcher);
+        await _requests.SendVoidAsync(new AddWatchRequest(_chroot, path, mode, _watches, watch.Notify), cancellationToken)
             .ConfigureAwait(false);
-        return new PersistentWatch(_requests, _watches, _chroot, path, AddWatchRequest.KindOf(mode), own);
+        return watch;
     }
 
     /// <inheritdoc/>
@@ -375,6 +378,12 @@ public sealed class CoordinationClient : ICoordinationClient
         string path, string after, int pageSize, CancellationToken cancellationToken) =>
         _children.ReadAsync(path, after, pageSize, cancellationToken);
 
+    /// <inheritdoc cref="Connecting.CacheEpoch.IsBeforeMove"/>
+    internal bool IsBeforeMove(CancellationToken epoch) => _context.CacheEpoch.IsBeforeMove(epoch);
+
+    /// <summary>Keeps the client from moving its session by itself from now on.</summary>
+    internal void Pin() => _context.IsPinned = true;
+
     /// <summary>Sends a request that another assembly defines.</summary>
     internal ValueTask<TResult> SendAsync<TResult>(PendingRequest<TResult> request, CancellationToken cancellationToken) =>
         _requests.SendAsync(request, cancellationToken);
@@ -403,6 +412,7 @@ public sealed class CoordinationClient : ICoordinationClient
     {
         IsDisposed = true;
         PoolMonitor.Instance.Remove(LoggerFactory, dependsOnPool: Transport is IClusterTransport);
+        await _mover.StopAsync().ConfigureAwait(false);
         await _sessions.CloseAsync().ConfigureAwait(false);
         await _connections.StopAsync().ConfigureAwait(false);
         await _sessions.DisposeAsync().ConfigureAwait(false);

@@ -56,6 +56,11 @@ public sealed record CoordinationClientOptions
     /// the meantime; if it does not find one before the timeout, the session expires.</remarks>
     public bool AllowReadOnly { get; init; }
 
+    /// <summary>Whether the client moves its session to a silo with fewer clients by itself. True by default.</summary>
+    /// <remarks>A move delays requests for a few round trips. It fails no request, loses no event, and changes no state. The client
+    /// stays while the application has a watch that could miss an event, and never moves on Apache ZooKeeper.</remarks>
+    public bool AllowRebalancing { get; init; } = true;
+
     /// <summary>How long the disposal of a client waits for the server to close the session. After that, the session ends by its
     /// timeout. 5 seconds by default.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -132,6 +137,7 @@ public sealed record CoordinationClientOptions
     {
         ConnectionString = server.Entry.ToString(),
         Resolver = server.SharesName ? _ => server.Addresses : Resolver,
+        AllowRebalancing = false,
     };
 
     internal void Validate()

@@ -67,17 +67,20 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     }
 
     /// <summary>Like <see cref="SyncAsync"/>, but returns early after a timeout or if the log is unavailable.</summary>
-    public async ValueTask TrySyncAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <returns>False if it has returned early.</returns>
+    public async ValueTask<bool> TrySyncAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var expired = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expired.Token, cancellationToken);
         try
         {
             await SyncAsync(either.Token);
+            return true;
         }
         catch (Exception e) when (e is LogUnavailableException || expired.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            return false;
         }
     }
 

@@ -31,7 +31,7 @@ internal static class FrontendServices
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<ControlTable>().AddSingleton<IControlHandler, BalanceControl>();
         services.AddSingleton<SharedCapacity>().AddSingleton<TimeSliceScheduler>().AddSingleton<ClientRestrictions>();
-        services.AddSingleton<EventSender>().AddSingleton<IControlHandler, TicketControl>();
+        services.AddSingleton<EventSender>().AddSingleton<SpreadAdvisor>().AddSingleton<IControlHandler, TicketControl>();
         return services.AddSingleton<ServerVersion>().AddSingleton<ServerStatistics>();
     }
 

@@ -2,12 +2,14 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
+using Coordination.Client.Connecting;
 using Coordination.Grains;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
 using Coordination.Storage;
 using Coordination.ZooKeeperFrontend.Connections;
 using Coordination.ZooKeeperFrontend.FourLetterWords;
+using Coordination.ZooKeeperFrontend.Serving;
 using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -18,7 +20,7 @@ namespace Coordination.ZooKeeperFrontend;
 /// </summary>
 internal sealed class ZooKeeperConnectionHandler(
     ConnectionTable connections, FourLetterWordHandler words, ConnectRequestHandler connectRequests, FrontendOptions options,
-    ServerStatistics statistics, FrontendLog log, MemoryBudget memory) : ConnectionHandler
+    ServerStatistics statistics, FrontendLog log, MemoryBudget memory, SpreadAdvisor advisor) : ConnectionHandler
 {
     private const int BytesPerFlush = 16 * 1024;
 
@@ -40,7 +42,7 @@ internal sealed class ZooKeeperConnectionHandler(
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         try
         {
-            if (await ReadFirstFrameAsync(connection, remote, stopping) is { } request)
+            if (await ReadAfterProbesAsync(connection, remote, stopping) is { } request)
                 await connectRequests.HandleAsync(new ConnectingClient(connection, remote, traffic, request), stopping);
         }
         catch (Exception e) when (e is OperationCanceledException or ConnectionAbortedException)
@@ -72,6 +74,25 @@ internal sealed class ZooKeeperConnectionHandler(
         finally
         {
             connections.Remove(remote);
+        }
+    }
+
+    // Answers the probes of a client that looks for an emptier silo. Returns null if no other connect request follows them.
+    private async Task<ConnectRequest?> ReadAfterProbesAsync(
+        ConnectionContext connection, EndPoint remote, CancellationToken stopping)
+    {
+        for (int probes = 0; ; probes++)
+        {
+            var request = await ReadFirstFrameAsync(connection, remote, stopping);
+            if (request is not { LastZxidSeen: Spreading.ProbeZxid } probe)
+                return request;
+            int room = probes < Spreading.MaxProbesPerConnection ? await advisor.ProbeAsync(probe, stopping) : 0;
+            using var response = new JuteBuffer();
+            response.WriteInt(sizeof(int));
+            response.WriteInt(room);
+            await connection.Transport.Output.WriteAsync(response.WrittenSpan.ToArray(), stopping);
+            if (room == 0)
+                return null;
         }
     }
 

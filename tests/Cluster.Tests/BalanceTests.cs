@@ -191,8 +191,8 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         var random = new Random(ClusterSettings.Seed);
         for (int round = 0; round < 300; round++)
         {
-            // Never 0, the command that every client may send.
-            int[] numbers = random.GetItems([-1, 1, 2, 4, 5, int.MaxValue], random.Next(6));
+            // Never 0 or 5, the commands that every client may send.
+            int[] numbers = random.GetItems([-1, 1, 2, 4, 6, int.MaxValue], random.Next(6));
             var reply = await client.SendAsync(
                 (OperationCode)7009, "balance", writer => Array.ForEach(numbers, writer.WriteInt), static (ref _) => 0);
             Assert.Contains(reply.Error, (ErrorCode[])[ErrorCode.MarshallingError, ErrorCode.BadArguments, ErrorCode.NoAuth]);
@@ -211,8 +211,13 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
     {
         for (int i = 0; i < count; i++)
         {
-            var client = await CoordinationClient.ConnectAsync(
-                new CoordinationClientOptions { ConnectionString = servers, SessionTimeout = TimeSpan.FromSeconds(30) });
+            // Like clients of other libraries, they move only when the commands disconnect them.
+            var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
+            {
+                ConnectionString = servers,
+                SessionTimeout = TimeSpan.FromSeconds(30),
+                AllowRebalancing = false,
+            });
             _clients.Add((client, client.Session!.Id));
         }
     }

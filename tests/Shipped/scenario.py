@@ -80,11 +80,11 @@ def add_silos() -> None:
 
 
 def rebalance() -> list[str]:
-    """Returns the silos that have gained clients."""
+    """Returns the silos that have clients afterwards. A scheduler may also have moved by itself."""
     result = attempt(f"{manual('rebalance')} --output json")
     log(result.stdout + result.stderr)
     servers = json.loads(result.stdout)["servers"] if result.returncode == 0 else []
-    return [each["server"] for each in servers if each["after"] > each["before"]]
+    return [each["server"] for each in servers if each["after"] > 0]
 
 
 def count_schedulers(login: str) -> int:

@@ -27,9 +27,14 @@ internal sealed class ChangeFeed(int number, string chroot, string path, long ma
     private List<ZnodeChange> _batch = [];
     private long _batchBytes;
     private long _bytes;
+    // The zxid of the last batch. Only the reader of the connection uses it.
+    private long _reached = -1;
     private volatile bool _hasEnded;
 
     internal int Number => number;
+
+    /// <summary>Whether a stream would continue from this zxid or a later one. A cache reads everything again instead.</summary>
+    internal bool CanResumeAfter(long zxid) => received is not null || (!_hasEnded && _reached >= zxid);
 
     /// <summary>Returns the received changes until the connection is lost or the reader is too far behind.</summary>
     internal async IAsyncEnumerable<ChangeBatch> ReadAsync(
@@ -90,6 +95,7 @@ internal sealed class ChangeFeed(int number, string chroot, string path, long ma
         var batch = new ChangeBatch(_batch, zxid, _batchBytes + OverheadPerChange);
         _batch = [];
         _batchBytes = 0;
+        _reached = zxid;
         // A batch above the limit is accepted if the feed is empty.
         long queuedBytes = Interlocked.Add(ref _bytes, batch.Bytes) - batch.Bytes;
         if (queuedBytes > maxBytes)
@@ -148,6 +154,9 @@ internal sealed class ChangeFeeds
         if (_feeds.TryGetValue(number, out var feed))
             feed.Process(kind, zxid, ref body);
     }
+
+    /// <inheritdoc cref="ChangeFeed.CanResumeAfter"/>
+    internal bool CanResumeAfter(long zxid) => _feeds.Values.All(feed => feed.CanResumeAfter(zxid));
 
     /// <summary>Ends all feeds, because their connection was lost.</summary>
     internal void EndAll()

@@ -38,6 +38,9 @@ internal sealed class ClientContext(
     internal ConnectFailures Failures { get; } = new(target.Servers);
 
     internal ClientLog Log => log;
+
+    /// <summary>Whether the application has something that is valid only while the session stays on its silo.</summary>
+    internal bool IsPinned { get; set; }
 }
 
 /// <summary>The time in which a client has one connection and the same identities. A cache reads everything again in each epoch.
@@ -45,12 +48,22 @@ internal sealed class ClientContext(
 internal sealed class CacheEpoch
 {
     private CancellationTokenSource _current = new();
+    // The previous epoch, if a move has ended it.
+    private volatile CancellationTokenSource? _beforeMove;
 
     /// <summary>Cancelled at the end of the current epoch, before any response of the next connection arrives.</summary>
     internal CancellationToken Token => Volatile.Read(ref _current).Token;
 
+    /// <summary>Whether an epoch is the previous one, and has ended with a move to another silo.</summary>
+    internal bool IsBeforeMove(CancellationToken epoch) => epoch == _beforeMove?.Token;
+
     // The token changes at once. Thousands of caches may react, so they do that on another thread.
-    internal void End() => _ = Interlocked.Exchange(ref _current, new()).CancelAsync();
+    internal void End(bool isMove = false)
+    {
+        var ended = Interlocked.Exchange(ref _current, new());
+        _beforeMove = isMove ? ended : null;
+        _ = ended.CancelAsync();
+    }
 }
 
 /// <summary>The highest zxid that a client has received. Only servers that have applied it accept the session.</summary>

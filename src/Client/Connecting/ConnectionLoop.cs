@@ -1,10 +1,10 @@
 namespace Coordination.Client.Connecting;
 
 /// <summary>Connects to one server after the other until the client is disposed.</summary>
-internal sealed class ConnectionLoop(ClientContext context, RequestQueue requests, SessionManager sessions)
+internal sealed class ConnectionLoop(
+    ClientContext context, RequestQueue requests, SessionManager sessions, Connector connector, SessionMover mover)
 {
     private readonly CoordinationClientOptions _options = context.Options;
-    private readonly Connector _connector = new(context, requests, sessions);
     private readonly ServerRing _ring = new(context);
     private readonly CancellationTokenSource _closing = new();
     private int _shortConnections;
@@ -38,18 +38,24 @@ internal sealed class ConnectionLoop(ClientContext context, RequestQueue request
             context.Log.Failed(exception);
             throw;
         }
+        finally
+        {
+            mover.EndMove();
+        }
     }
 
     private async Task ServeOneConnectionAsync()
     {
-        var attachment = await new ConnectAttempts(context, requests, _connector, _ring).RunAsync(_closing.Token)
+        var attachment = await new ConnectAttempts(context, requests, connector, _ring).RunAsync(_closing.Token)
             .ConfigureAwait(false);
         if (attachment is null)
             return;
         long attachedAt = context.Time.GetTimestamp();
         while (attachment is not null)
         {
-            if (sessions.Attach(attachment) is not { } connection)
+            var connection = sessions.Attach(attachment);
+            mover.EndMove();
+            if (connection is null)
             {
                 await attachment.Transport.DisposeAsync().ConfigureAwait(false);
                 return;
@@ -61,23 +67,30 @@ internal sealed class ConnectionLoop(ClientContext context, RequestQueue request
         await DelayAfterLossAsync(context.Time.GetElapsedTime(attachedAt)).ConfigureAwait(false);
     }
 
-    /// <summary>Uses a connection until it is lost.</summary>
-    /// <returns>The connection to a read-write server that replaces a read-only one; null if the caller has to connect.</returns>
+    /// <summary>Uses a connection until it is lost or replaced.</summary>
+    /// <returns>The connection to a read-write server that replaces a read-only one, or that to an emptier silo; null if the caller
+    /// has to connect.</returns>
     private async Task<Attachment?> ServeAsync(ServerConnection connection)
     {
-        Attachment? replacement;
+        Attachment? replacement = null;
+        Destination? destination = null;
         await using (connection.ConfigureAwait(false))
         {
             await using var aborting = _closing.Token.UnsafeRegister(
                 static connection => ((ServerConnection)connection!).Abort(new ObjectDisposedException(nameof(CoordinationClient))),
                 connection).ConfigureAwait(false);
             var running = connection.RunAsync();
-            replacement = connection.IsReadOnly ? await FindWriterAsync(running).ConfigureAwait(false) : null;
+            if (connection.IsReadOnly)
+                replacement = await FindWriterAsync(running).ConfigureAwait(false);
+            else
+                destination = await mover.RunAsync(connection, running).ConfigureAwait(false);
             if (replacement is not null)
                 connection.Abort(new IOException($"switching to the read-write server {replacement.Server}"));
             await running.ConfigureAwait(false);
             sessions.Detach(connection);
         }
+        if (destination is not null)
+            return await MoveAsync(connection.Session, destination).ConfigureAwait(false);
         if (connection.Reason is AuthenticationFailedException rejection)
         {
             if (replacement is not null)
@@ -85,6 +98,24 @@ internal sealed class ConnectionLoop(ClientContext context, RequestQueue request
             throw rejection;
         }
         return replacement;
+    }
+
+    /// <returns>Null if the session has ended, or if the destination has failed, which counts as a lost connection.</returns>
+    private async Task<Attachment?> MoveAsync(ClientSession session, Destination destination)
+    {
+        Attachment? attachment = null;
+        try
+        {
+            attachment = await connector.MoveAsync(destination, _closing.Token).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            sessions.FailMove(session, destination.Server, exception);
+            _ring.Skip(destination.Server);
+        }
+        if (attachment is null)
+            mover.EndMove();
+        return attachment;
     }
 
     // Without a delay, a server that closes each connection at once would be connected to in a busy loop.
@@ -118,7 +149,7 @@ internal sealed class ConnectionLoop(ClientContext context, RequestQueue request
                 {
                     try
                     {
-                        var found = await _connector.ConnectAsync(server, ring.Count, canBeReadOnly: false, stopping.Token)
+                        var found = await connector.ConnectAsync(server, ring.Count, canBeReadOnly: false, stopping.Token)
                             .ConfigureAwait(false);
                         if (found is not null)
                             return found;

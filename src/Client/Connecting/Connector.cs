@@ -22,6 +22,8 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
 {
     // With many servers, an equal share would be too short for a healthy one.
     private const int MaxSharesOfTimeout = 5;
+    // The destination of a move has just responded, and an attempt that is given up is a lost connection for the application.
+    private const int SharesOfMove = 3;
 
     private readonly CoordinationClientOptions _options = context.Options;
     private readonly SaslLogins _logins = new(context.Options);
@@ -39,21 +41,39 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
     /// <summary>Connects to one of a number of servers.</summary>
     /// <returns>Null if the session had ended. The caller retries, and gets a new one.</returns>
     /// <exception cref="TimeoutException">The server has not responded in time.</exception>
-    internal async Task<Attachment?> ConnectAsync(
+    internal Task<Attachment?> ConnectAsync(
         ServerAddress server, int servers, bool canBeReadOnly, CancellationToken cancellationToken)
     {
+        int shares = _options.Transport is IClusterTransport ? MaxSharesOfTimeout : Math.Min(servers, MaxSharesOfTimeout);
         // Decided before the first wait: an attempt that another one overtakes must not attach the session of that one.
         bool isNew = NeedsNewSession;
-        var limit = AttemptLimit(servers);
+        return AttemptAsync(server, transport: null, isNew, canBeReadOnly, AttemptLimit(shares), cancellationToken);
+    }
+
+    /// <summary>Like <see cref="ConnectAsync"/>, but on the connection of a probe.</summary>
+    internal Task<Attachment?> MoveAsync(Destination destination, CancellationToken cancellationToken) => AttemptAsync(
+        destination.Server, destination.Transport, NeedsNewSession, canBeReadOnly: false, AttemptLimit(SharesOfMove),
+        cancellationToken);
+
+    /// <summary>Opens a further session with the client's logins. The caller closes it.</summary>
+    internal async Task<Attachment> OpenTrialAsync(ServerAddress server, CancellationToken cancellationToken) =>
+        (await AttemptAsync(server, transport: null, isNew: true, canBeReadOnly: false, _options.ConnectTimeout, cancellationToken)
+            .ConfigureAwait(false))!;
+
+    /// <summary>Opens a connection, without sending anything. The caller cancels the attempt at the limit.</summary>
+    internal Task<ITransportConnection> DialAsync(ServerAddress server, TimeSpan limit, CancellationToken cancellationToken) =>
+        _options.Transport?.ConnectAsync(cancellationToken) ?? TcpDialer.OpenAsync(server, _options.Tls, limit, cancellationToken);
+
+    private async Task<Attachment?> AttemptAsync(
+        ServerAddress server, ITransportConnection? transport, bool isNew, bool canBeReadOnly, TimeSpan limit,
+        CancellationToken cancellationToken)
+    {
         using var timeout = new CancellationTokenSource(limit, context.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        ITransportConnection? transport = null;
         Attachment? attachment = null;
         try
         {
-            transport = _options.Transport is { } custom
-                ? await custom.ConnectAsync(linked.Token).ConfigureAwait(false)
-                : await TcpDialer.OpenAsync(server, _options.Tls, limit, linked.Token).ConfigureAwait(false);
+            transport ??= await DialAsync(server, limit, linked.Token).ConfigureAwait(false);
             attachment = await AttachAsync(server, transport, isNew, canBeReadOnly, linked.Token).ConfigureAwait(false);
             return attachment;
         }
@@ -70,9 +90,8 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
 
     // A session has only its timeout to find a server, so frozen servers must leave time for the others. ZooKeeper's client
     // divides the timeout by the number of servers, too.
-    private TimeSpan AttemptLimit(int servers)
+    private TimeSpan AttemptLimit(int shares)
     {
-        int shares = _options.Transport is IClusterTransport ? MaxSharesOfTimeout : Math.Min(servers, MaxSharesOfTimeout);
         var share = shares > 1 ? requests.Session?.Timeout / shares : null;
         return share < _options.ConnectTimeout ? share.Value : _options.ConnectTimeout;
     }

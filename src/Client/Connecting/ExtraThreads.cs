@@ -2,7 +2,7 @@ namespace Coordination.Client.Connecting;
 
 /// <summary>Raises the minimum of the thread pool, and restores it. Not thread-safe.</summary>
 /// <remarks>Above its minimum, the pool adds about one thread per second. Below it, the pool starts a thread for each work item
-/// that waits, and no more. So one step to the limit adds just the threads that the blocked work needs, without any delay.</remarks>
+/// that waits, and no more. So one step to the limit adds just the threads that the blocked work needs, at once.</remarks>
 internal sealed class ExtraThreads
 {
     // Some containers allow only 1,024 threads, and a pool that cannot start one ends the process.

@@ -13,13 +13,17 @@ internal static class Handshake
     /// <exception cref="EndOfStreamException">The server closed the connection. It is not ready, or has not applied a zxid that
     /// this client has seen.</exception>
     internal static async Task<ConnectResponse> AttachAsync(
+        ITransportConnection transport, ConnectRequest request, CancellationToken cancellationToken) =>
+        Decode(await SendAsync(transport, request, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Sends a connect request, and returns the frame of its response.</summary>
+    internal static async Task<byte[]> SendAsync(
         ITransportConnection transport, ConnectRequest request, CancellationToken cancellationToken)
     {
         using var buffer = new JuteBuffer();
         request.WriteFrame(buffer);
         await transport.WriteAsync(buffer.WrittenMemory, cancellationToken).ConfigureAwait(false);
-        byte[] frame = await FrameReader.ReadAsync(transport, MaxResponseLength, cancellationToken).ConfigureAwait(false);
-        return Decode(frame);
+        return await FrameReader.ReadAsync(transport, MaxResponseLength, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Opens a session, adds the credentials, and requests the extensions. Without a SASL login, this takes a single round

@@ -104,8 +104,8 @@ internal sealed partial class PoolMonitor : IThreadPoolWorkItem
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The thread pool is starved: its {Threads} threads are busy, and {Waiting} work items wait. The client cannot add "
-            + "threads, so this can end a session that connects through Orleans. Move blocking calls off the pool")]
+        Message = "The thread pool is starved: its {Threads} threads are busy, and {Waiting} work items wait. The client cannot "
+            + "add threads, so this can end a session that connects through Orleans. Move blocking calls off the pool")]
     private static partial void LogCannotAdd(ILogger logger, int threads, long waiting);
 
     private void Tick()

@@ -17,6 +17,7 @@ internal sealed class RequestQueue(ClientContext context)
     private Func<string, string?, Exception>? _rejection;
     private ServerConnection? _connection;
     private ClientSession? _session;
+    private bool _isHeld;
 
     /// <summary>The session in which requests are made; null while there is none. Set under the gate.</summary>
     internal ClientSession? Session
@@ -71,6 +72,33 @@ internal sealed class RequestQueue(ClientContext context)
             Submit(request, CancellationToken.None);
     }
 
+    /// <summary>Sends a request on one connection, ahead of the waiting ones, and even if the connection is full.</summary>
+    /// <remarks>If that connection is no longer in use, only the token ends the wait.</remarks>
+    internal ValueTask<TResult> SendAheadAsync<TResult>(
+        ServerConnection connection, PendingRequest<TResult> request, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            if (_rejection is null && connection == _connection)
+                SendAhead(connection, request);
+        }
+        return request.AsValueTask(cancellationToken);
+    }
+
+    /// <summary>Lets all further requests wait, until <see cref="Resume"/>. Under the gate.</summary>
+    internal void Hold() => _isHeld = true;
+
+    /// <summary>Under the gate.</summary>
+    internal void Resume()
+    {
+        _isHeld = false;
+        if (_connection is not { } connection)
+            return;
+        Refill(connection);
+        if (connection.MustFlush())
+            connection.Flush();
+    }
+
     /// <summary>Removes a cancelled request if it still waits, which makes room for another one.</summary>
     internal void Withdraw(PendingRequest request, OperationCanceledException cancellation)
     {
@@ -89,7 +117,7 @@ internal sealed class RequestQueue(ClientContext context)
     /// <summary>Moves waiting requests to the connection while it has room. Under the gate.</summary>
     internal void Refill(ServerConnection connection)
     {
-        if (_waiting.Count == 0 || connection != _connection)
+        if (_waiting.Count == 0 || connection != _connection || _isHeld)
             return;
         while (_waiting.First is { } first && connection.HasRoomFor(first.Value))
         {
@@ -173,10 +201,15 @@ internal sealed class RequestQueue(ClientContext context)
         if (_connection is not { } connection)
             return Task.CompletedTask;
         var request = new CloseRequest();
+        SendAhead(connection, request);
+        return request.AsVoidValueTask(CancellationToken.None).AsTask();
+    }
+
+    private static void SendAhead(ServerConnection connection, PendingRequest request)
+    {
         connection.Append(request);
         if (connection.MustFlush())
             connection.Flush();
-        return request.AsVoidValueTask(CancellationToken.None).AsTask();
     }
 
     private static RequestOutcome OutcomeOf(PendingRequest waiting) =>
@@ -214,7 +247,7 @@ internal sealed class RequestQueue(ClientContext context)
             failure = _rejection?.Invoke(request.Name, request.ClientPath);
             if (request.RequiredSession is { } required && required != _session)
                 failure ??= new SessionExpiredException(request.Name, request.ClientPath);
-            if (failure is null && _connection is { } connection)
+            if (failure is null && !_isHeld && _connection is { } connection)
             {
                 failure = _waiting.Count == 0 && connection.HasRoomFor(request) ? Append(connection, request) : Enqueue(request);
                 toFlush = connection.MustFlush() ? connection : null;
@@ -231,7 +264,9 @@ internal sealed class RequestQueue(ClientContext context)
 
     private CoordinationException? Enqueue(PendingRequest request)
     {
-        if (_waiting.Count >= _options.MaxWaiting)
+        // During a move, the queue also has the requests that would otherwise be in flight.
+        int heldBack = _isHeld ? _options.MaxInFlight : 0;
+        if (_waiting.Count - heldBack >= _options.MaxWaiting)
         {
             return new CoordinationException(
                 ErrorCode.ThrottledOperation, request.Name, request.ClientPath, $"fewer than {_options.MaxWaiting} waiting requests",

@@ -16,6 +16,10 @@ internal sealed class ResponseReader(
     /// <summary>How many responses to setWatches requests are still to come. Set before the first response is read.</summary>
     internal int PendingSetWatches { get; set; }
 
+    // The session can expire while a watcher blocks. A later response would register a watch that no server has. After a move, the
+    // next silo sends the later events, so that no watcher can delay the attachment.
+    private bool IsInUse => !connection.IsLeft && (connection.IsReadOnly || connection.Session.End == SessionEnd.None);
+
     internal async Task RunAsync(ITransportConnection transport, CancellationToken cancellationToken)
     {
         try
@@ -27,8 +31,7 @@ internal sealed class ResponseReader(
                 heartbeat?.OnReceived();
                 var buffer = read.Buffer;
                 int answered = 0;
-                // The session can expire while a watcher blocks. A later response would register a watch that no server has.
-                while ((connection.IsReadOnly || connection.Session.End == SessionEnd.None) && TryReadFrame(ref buffer, out var frame))
+                while (IsInUse && TryReadFrame(ref buffer, out var frame))
                     Process(frame, ref answered);
                 if (answered > 0)
                 {

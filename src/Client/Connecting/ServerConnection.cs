@@ -70,6 +70,12 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     /// <summary>Why the connection was closed; null while it is open.</summary>
     internal Exception? Reason => Volatile.Read(ref _reason);
 
+    /// <summary>Whether the client has closed it in order to move its session.</summary>
+    internal bool IsLeft { get; private set; }
+
+    /// <summary>Whether it has carried a backup or a search of the history, whose state only this server has.</summary>
+    internal bool HasTransfer { get; private set; }
+
     /// <summary>Whether another request can be written. Under the gate.</summary>
     internal bool HasRoom => _buffered.Length < MaxBufferedBytes && _inFlight.HasRoom && _reason is null;
 
@@ -113,6 +119,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         }
         request.Timestamp = _time.GetTimestamp();
         request.Server = Server;
+        HasTransfer |= request.Operation is OperationCode.Backup or OperationCode.History;
         if (fixedXid == 0)
         {
             _lastXid = xid;
@@ -184,6 +191,13 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     {
         Refuse(reason);
         Close();
+    }
+
+    /// <summary>Closes the connection for a move. Only its reader calls this, and reads no further frame.</summary>
+    internal void Leave()
+    {
+        IsLeft = true;
+        Abort(new IOException("the session moves to another silo"));
     }
 
     /// <summary>The first half of <see cref="Abort"/>, which runs no other code: the connection takes no more requests.</summary>

@@ -60,8 +60,9 @@ internal sealed class ServerRing(ClientContext context)
     internal void Skip(ServerAddress server)
     {
         _tried.Add(server);
-        if (_order.Remove(server))
-            _order.Add(server);
+        // The destination of a move can be new here. It must not come first for that reason.
+        _order.Remove(server);
+        _order.Add(server);
     }
 
     /// <summary>Called when a server is connected. The next attempt goes to another one, because this one has failed by

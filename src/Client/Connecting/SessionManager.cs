@@ -113,11 +113,12 @@ internal sealed class SessionManager : IAsyncDisposable
         // A new session was opened together with the credentials and the request for extensions.
         bool isReattached = extensions is null;
         var own = (isReattached ? _options.ServerCredentials?.Invoke(server) : null) ?? [];
-        bool mustFlush;
+        bool mustFlush, isMove;
         lock (_gate)
         {
             if (session.End != SessionEnd.None || _requests.Rejection is not null)
                 return null;
+            isMove = _context.States.Current == SessionState.Connected;
             _requests.Connect(connection);
             if (isReattached)
             {
@@ -145,6 +146,8 @@ internal sealed class SessionManager : IAsyncDisposable
             _context.Log.AttachedReadOnly(server);
         else if (attached is null)
             _context.Log.Opened(session.Id, server, timeout);
+        else if (isMove)
+            _context.Log.Moved(session.Id, server);
         else
             _context.Log.Attached(session.Id, server, timeout);
         if (!attachment.IsReadOnly)
@@ -152,11 +155,11 @@ internal sealed class SessionManager : IAsyncDisposable
         return connection;
     }
 
-    /// <summary>Stops using a connection that was lost. The session continues until it expires.</summary>
+    /// <summary>Stops using a connection that was lost or left. The session continues until it expires.</summary>
     internal void Detach(ServerConnection connection)
     {
         var session = connection.Session;
-        _context.CacheEpoch.End();
+        _context.CacheEpoch.End(isMove: connection.IsLeft);
         _context.Feeds.EndAll();
         lock (_gate)
         {
@@ -166,13 +169,20 @@ internal sealed class SessionManager : IAsyncDisposable
             // The session expired before its connection returned the unanswered requests. They must not reach the next session.
             if (session.End != SessionEnd.None && !connection.IsReadOnly)
                 _requests.FailSession(session);
-            if (_requests.Session == session)
-                _context.States.Enter(SessionState.Disconnected, session.Id);
-            else if (_context.States.Current != SessionState.Connecting)
-                _context.States.Enter(SessionState.Connecting, 0);
+            if (connection.IsLeft)
+                return;
+            EnterDisconnected(session);
         }
-        ClientDiagnostics.ConnectionLost(connection.Server);
-        _context.Log.Lost(session.Id, connection.Server, connection.Reason?.Message ?? string.Empty);
+        ReportLoss(session, connection.Server, connection.Reason);
+    }
+
+    /// <summary>Reports a lost connection, because the session has left its silo, and the next one has not taken it.</summary>
+    internal void FailMove(ClientSession session, ServerAddress destination, Exception reason)
+    {
+        _context.CacheEpoch.End();
+        lock (_gate)
+            EnterDisconnected(session);
+        ReportLoss(session, destination, reason);
     }
 
     /// <summary>Stops the client, because the servers reject its credentials.</summary>
@@ -226,6 +236,20 @@ internal sealed class SessionManager : IAsyncDisposable
         }
     }
 
+    private void EnterDisconnected(ClientSession session)
+    {
+        if (_requests.Session == session)
+            _context.States.Enter(SessionState.Disconnected, session.Id);
+        else if (_context.States.Current != SessionState.Connecting)
+            _context.States.Enter(SessionState.Connecting, 0);
+    }
+
+    private void ReportLoss(ClientSession session, ServerAddress server, Exception? reason)
+    {
+        ClientDiagnostics.ConnectionLost(server);
+        _context.Log.Lost(session.Id, server, reason?.Message ?? string.Empty);
+    }
+
     private void Begin(ClientSession session, TimeSpan timeout, long sentAt, bool isNew)
     {
         session.Timeout = timeout;
@@ -234,7 +258,9 @@ internal sealed class SessionManager : IAsyncDisposable
         if (isNew)
             _context.LastZxid.BeginSession();
         _requests.Session = session;
-        _context.States.Enter(SessionState.Connected, session.Id);
+        // A move keeps the state.
+        if (_context.States.Current != SessionState.Connected)
+            _context.States.Enter(SessionState.Connected, session.Id);
         _attached?.TrySetResult(session);
         _attached = null;
     }

@@ -10,10 +10,16 @@ internal sealed partial class ClientLog(ILogger logger)
     [LoggerMessage(Level = LogLevel.Information, Message = "Reconnected session 0x{Session:x} to {Server} with a timeout of {Timeout}")]
     internal partial void Attached(long session, ServerAddress server, TimeSpan timeout);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Moved session 0x{Session:x} to a silo with fewer clients at {Server}")]
+    internal partial void Moved(long session, ServerAddress server);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Not moving the session to {Server}: {Reason}")]
+    internal partial void NotMoving(ServerAddress server, string reason);
+
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Server} has changed the session timeout from {Requested} to {Timeout}. Change the option SessionTimeout, or the "
-            + "server's --min-session-timeout or --max-session-timeout (minSessionTimeout and maxSessionTimeout in ZooKeeper)")]
+        Message = "{Server} has changed the session timeout from {Requested} to {Timeout}. Change the option SessionTimeout, or "
+            + "the server's --min-session-timeout or --max-session-timeout (minSessionTimeout and maxSessionTimeout in ZooKeeper)")]
     internal partial void TimeoutChanged(ServerAddress server, TimeSpan requested, TimeSpan timeout);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Connected to the read-only server {Server}; looking for a read-write server")]

@@ -116,6 +116,10 @@ internal sealed class WatchFromRequest : PendingRequest<Nothing>
 
     internal static WatchFromRequest End(int number) => new(number);
 
+    // The watch may have ended with an earlier connection. The metrics must not count that as a failure.
+    internal override bool IsResult(ErrorCode error) =>
+        error == ErrorCode.Ok || (_mode == WatchFromMode.End && error == ErrorCode.NoWatcher);
+
     protected override void WriteBody(JuteBuffer buffer)
     {
         buffer.WriteInt(_number);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Coordination.Client.Recipes;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Watching;
@@ -17,6 +18,19 @@ internal sealed class WatchTable(string chroot, Action<Exception> watcherFailed)
     // The number of requests in flight that may set a watch on the path. Until they are answered, the server's watches must not be
     // removed.
     private readonly Dictionary<string, int> _pending = new(StringComparer.Ordinal);
+
+    /// <summary>Whether the application could miss an event between two connections.</summary>
+    /// <remarks>The next server reports what has happened to an existing znode. It reports nothing to a persistent watch, and
+    /// cannot know that a missing znode was created and deleted. Recipes only need the present state, and read it again.</remarks>
+    internal bool CanMissEvents
+    {
+        get
+        {
+            WatchKind[] kinds = [WatchKind.Exists, WatchKind.Persistent, WatchKind.Recursive];
+            lock (_gate)
+                return kinds.SelectMany(kind => _watchers[(int)kind].Values).Any(static watchers => !watchers.All(IsOfRecipe));
+        }
+    }
 
     /// <summary>Called before a request that may set a watch is sent.</summary>
     internal void AddPending(string path)
@@ -123,6 +137,11 @@ internal sealed class WatchTable(string chroot, Action<Exception> watcherFailed)
         lock (_gate)
             return [.. _watchers.Select(static ofKind => (IReadOnlyList<string>)[.. ofKind.Keys])];
     }
+
+    // Recipes set their watches through the public interface, so only the code of a watcher shows its owner.
+    private static bool IsOfRecipe(Action<WatchEvent> watcher) => watcher.Target is PersistentWatch persistent
+        ? IsOfRecipe(persistent.Watcher)
+        : watcher.Target?.GetType().Namespace == typeof(ChangeSignal).Namespace;
 
     private static WatchKind[] KindsOf(WatcherType type) => type switch
     {

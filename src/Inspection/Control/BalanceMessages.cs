@@ -1,3 +1,4 @@
+using Coordination.Client.Connecting;
 using Coordination.Protocol;
 
 namespace Coordination.Inspection.Control;
@@ -18,6 +19,10 @@ internal enum BalanceCommand
 
     /// <summary>Closes the connections of the sessions, after the responses to their writes.</summary>
     Disconnect,
+
+    /// <summary>Asks whether the caller should move its own session. It needs no administrator, and its response is a
+    /// <see cref="MoveAdvice"/> instead.</summary>
+    Advise = Spreading.AdviceCommand,
 }
 
 /// <summary>The connections of a silo, other than that of the caller.</summary>

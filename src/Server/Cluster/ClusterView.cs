@@ -7,7 +7,12 @@ namespace Coordination.Server.Cluster;
 /// the leader for a while: each of these tasks tolerates that.</remarks>
 internal class ClusterView
 {
+    // A silo reads the table at each of its heartbeats, but the heartbeats of the others are not in step with its own.
+    private const int ReadingsUntilSilent = 3;
+
     private readonly Guid _identity;
+    private readonly Queue<IReadOnlyList<SiloRecord>> _readings = [];
+    private volatile bool _hasSilentSilo;
     private volatile Table _table = Table.Of([], SiloAddresses.Empty);
 
     /// <param name="identity">The identity of this silo incarnation.</param>
@@ -44,6 +49,12 @@ internal class ClusterView
     /// declared dead, which the equal address shows, only the new one is included.</summary>
     public IReadOnlyList<SiloRecord> Present => _table.Present;
 
+    /// <summary>The number of an ensemble's servers whose silos are not in the table.</summary>
+    public int MissingServers => Members.Count(member => Silos.All(silo => silo.Number != member.Id));
+
+    /// <summary>Whether a silo has missed several heartbeats, long before it is declared dead.</summary>
+    public bool HasSilentSilo => _hasSilentSilo;
+
     /// <summary>The participant that entered first; null if the table has none.</summary>
     public virtual SiloRecord? Leader => _table.Leader;
 
@@ -59,7 +70,15 @@ internal class ClusterView
     /// its server from the ensemble.</summary>
     public virtual bool IsOfRemovedServer(long order) => false;
 
-    public virtual void Update(IReadOnlyList<SiloRecord> entered) => _table = Table.Of(entered, _table.Addresses.After(entered));
+    public virtual void Update(IReadOnlyList<SiloRecord> entered)
+    {
+        _table = Table.Of(entered, _table.Addresses.After(entered));
+        _readings.Enqueue(Present);
+        if (_readings.Count <= ReadingsUntilSilent)
+            return;
+        var earlier = _readings.Dequeue();
+        _hasSilentSilo = Present.Any(silo => earlier.Any(old => old.Identity == silo.Identity && old.Heartbeat == silo.Heartbeat));
+    }
 
     private sealed record Table(
         IReadOnlyList<SiloRecord> Silos, IReadOnlyList<SiloRecord> Present, SiloRecord? Leader, SiloAddresses Addresses)

@@ -13,7 +13,7 @@ namespace Coordination.ZooKeeperFrontend.Serving;
 /// <summary>Answers the requests of <c>coordination rebalance</c> and <c>coordination drain</c>. The tool decides which sessions
 /// move and when, so no more of them move after it has ended.</summary>
 internal sealed partial class BalanceControl(
-    ConnectionTable connections, ConnectRejections rejections, Drain drain, Replica replica,
+    ConnectionTable connections, ConnectRejections rejections, Drain drain, Replica replica, SpreadAdvisor advisor,
     SessionTracker tracker, ClusterView cluster, ILogger<BalanceControl> logger, AuditLog? audit = null) : IControlHandler
 {
     private const int SessionsPerLock = 256;
@@ -36,6 +36,8 @@ internal sealed partial class BalanceControl(
         }
         if (!Enum.IsDefined(command))
             return (ErrorCode.BadArguments, []);
+        if (command == BalanceCommand.Advise)
+            return (ErrorCode.Ok, EncodeAdvice());
         bool isAdministrator = caller.IsPermitted;
         var error = ErrorCode.Ok;
         if (command != BalanceCommand.Read)
@@ -44,6 +46,13 @@ internal sealed partial class BalanceControl(
             audit?.TakeCommand(caller.Session, NameOf(command), sessions.Length, error == ErrorCode.Ok);
         }
         return (error, error == ErrorCode.Ok ? ReadLoad(caller, isAdministrator).Encode() : []);
+    }
+
+    private byte[] EncodeAdvice()
+    {
+        using var buffer = new JuteBuffer();
+        buffer.WriteInt((int)advisor.Advise());
+        return buffer.WrittenSpan.ToArray();
     }
 
     private static string NameOf(BalanceCommand command) => command switch
@@ -112,9 +121,8 @@ internal sealed partial class BalanceControl(
             ? [.. all.Where(static one => one.IsMovable).Select(static one => one.Session.Id).Take(SiloLoad.MaxSessions)]
             : null;
         var others = cluster.Present.Where(silo => silo.Identity != replica.Identity);
-        int missing = cluster.Members.Count(member => cluster.Silos.All(silo => silo.Number != member.Id));
         return new SiloLoad(
-            replica.Identity, drain.IsActive, all.Count, missing, movable,
+            replica.Identity, drain.IsActive, all.Count, cluster.MissingServers, movable,
             [.. others.Select(static silo => (silo.Identity, silo.Entry.ClientAddress))]);
     }
 

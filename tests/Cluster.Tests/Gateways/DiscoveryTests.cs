@@ -8,6 +8,8 @@ namespace Coordination.Cluster.Tests.Gateways;
 [Trait("Length", "long")]
 public sealed class DiscoveryTests
 {
+    private const string StaysPut = "Coordination:Client:AllowRebalancing=false";
+
     private static readonly ClusterOptions s_silos = ClusterOptions.Default with { UsesDefaults = false };
 
     [Fact]
@@ -20,9 +22,9 @@ public sealed class DiscoveryTests
             Arguments = silo => silo == 0
                 ? [] : ["--gateway-address", "127.0.0.2", "--advertised-gateway-address", $"localhost:{mapping.EndPoint.Port}"],
         });
-        await using var first = await Scheduler.StartAsync($"{cluster.Gateways[0]}");
-        await using var second = await Scheduler.StartAsync($"{cluster.Gateways[0]}");
-        await using var third = await Scheduler.StartAsync($"{cluster.Gateways[0]}");
+        await using var first = await Scheduler.StartAsync($"{cluster.Gateways[0]}", StaysPut);
+        await using var second = await Scheduler.StartAsync($"{cluster.Gateways[0]}", StaysPut);
+        await using var third = await Scheduler.StartAsync($"{cluster.Gateways[0]}", StaysPut);
         Scheduler[] all = [first, second, third];
         await ExpectLeadingAsync();
 

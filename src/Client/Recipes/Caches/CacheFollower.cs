@@ -38,10 +38,15 @@ internal sealed class CacheFollower : IAsyncDisposable
     internal CacheSnapshot Snapshot => _state.Snapshot;
 
     internal bool IsStale =>
-        _state.IsStale || _client.State != SessionState.Connected || (_options.NeedsRoot && Snapshot.Unreadable.Contains(Path));
+        IsBehind || _client.State != SessionState.Connected || (_options.NeedsRoot && Snapshot.Unreadable.Contains(Path));
 
     /// <summary>Completes when the cache or its client is disposed, or the client can never connect again.</summary>
     internal Task Ended { get; private set; } = Task.CompletedTask;
+
+    // The first load after a move only delays changes, as a slow connection does. The epoch is read first, because the end of that
+    // load changes both.
+    private bool IsBehind =>
+        _state.CurrentIn is var epoch && _state.IsStale && (_client as CoordinationClient)?.IsBeforeMove(epoch) != true;
 
     /// <summary>Waits for the first snapshot, and for <see cref="HandlerQueue.Started"/>. A failure disposes the cache.</summary>
     internal async Task StartAsync(CancellationToken cancellationToken)

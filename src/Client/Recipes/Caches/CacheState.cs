@@ -28,9 +28,17 @@ internal sealed class CacheState(Action<CacheUpdate> published)
 
     internal long Rounds { get; private set; }
 
+    /// <summary>The last epoch in which the snapshot was current, unless it became stale before the end of that epoch.</summary>
+    internal CancellationToken CurrentIn { get; private set; }
+
     internal void Wake() => _signal.Notify(default);
 
-    internal void MarkStale() => _isStale = true;
+    internal void MarkStale()
+    {
+        _isStale = true;
+        if (!_epoch.IsCancellationRequested)
+            CurrentIn = default;
+    }
 
     /// <summary>Called before a source starts. Nothing is published once the token is cancelled.</summary>
     internal void Begin(CancellationToken epoch)
@@ -79,6 +87,7 @@ internal sealed class CacheState(Action<CacheUpdate> published)
     {
         _epoch.ThrowIfCancellationRequested();
         _isStale = false;
+        CurrentIn = _epoch;
         Rounds++;
         _served.ForEach(wait => wait.SetResult(_snapshot));
         _served.Clear();
@@ -101,6 +110,7 @@ internal sealed class CacheState(Action<CacheUpdate> published)
     internal void End(Exception cause)
     {
         _isStale = true;
+        CurrentIn = default;
         lock (_gate)
             _end = cause;
         BeginRound();

@@ -52,7 +52,7 @@ public sealed class StarvedServiceTests
             new ProcessStartInfo(dotnet, [assembly, BlockingLeader.Argument, silo.GatewayConnectionString, $"{setsMinimum}"]));
 
         Assert.Equal("held True, minimum 800", await leader.Lines.ReadAsync(timeout.Token));
-        Assert.Equal(
-            setsMinimum ? $"minimum {BlockingLeader.OwnMinimum}" : "held True, restored", await leader.Lines.ReadAsync(timeout.Token));
+        string expected = setsMinimum ? $"minimum {BlockingLeader.OwnMinimum}" : "held True, restored";
+        Assert.Equal(expected, await leader.Lines.ReadAsync(timeout.Token));
     }
 }

@@ -40,6 +40,19 @@ public sealed class ClusterViewTests
     }
 
     [Fact]
+    public void Silo_is_silent_after_three_readings_without_a_heartbeat()
+    {
+        var cluster = new ClusterView(_second.Identity, SiloRole.Participant, [_second, _third]);
+        List<bool> silent = [];
+        foreach (var (reading, heartbeat) in ((long[])[1, 1, 1, 2, 2, 2, 2, 3]).Index())
+        {
+            cluster.Update([_second with { Heartbeat = reading + 1 }, _third with { Heartbeat = heartbeat }]);
+            silent.Add(cluster.HasSilentSilo);
+        }
+        Assert.Equal([false, false, false, false, false, false, true, false], silent);
+    }
+
+    [Fact]
     public void Restarted_silo_is_listed_once()
     {
         var back = SiloRecords.Participant(4, 13) with { Entry = _second.Entry with { Identity = Guid.NewGuid() } };
