@@ -11,11 +11,17 @@ using Coordination.Client.Benchmark;
 // With "turns", for compare.py, each line of the input gives the seconds of a measurement, whose output is that of zkload.
 // With SERVERS queue CONSUMERSxELEMENTS SECONDS, it runs the consumers of queues.py.
 // With SERVER recipes [NAME], it prints the cost of each recipe at two sizes.
+// With SERVER|DATABASE reminders, it prints the cost of reading the reminders of an Orleans application.
 const string orleansPrefix = "orleans:";
 string operation = args[1];
 if (operation == "recipes")
 {
     await new RecipeCosts(args[0]).RunAsync(args.ElementAtOrDefault(2) ?? "");
+    return;
+}
+if (operation == "reminders")
+{
+    await ReminderCosts.RunAsync(args[0]);
     return;
 }
 int[] shape = [.. args[2].Split('x').Select(static number => int.Parse(number, CultureInfo.InvariantCulture))];

@@ -17,6 +17,9 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
     // Reminders and heartbeats have about 200 bytes. A response stays below the limit of 64 MB even with records of 200 kB.
     private const int ReadsPerRequest = 256;
 
+    // Each wait for a response costs as much CPU time as a hundred reads. The limit keeps the waits of other requests short.
+    private const int RequestsInFlight = 4;
+
     private readonly SharedSync _sync = new(client);
     private readonly CreateOptions _creation = options.Acl is { } acl ? new() { Acl = [.. acl] } : CreateOptions.Persistent;
 
@@ -44,7 +47,8 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
         {
             await _sync.WaitAsync(token).ConfigureAwait(false);
             // In a batch, because a missing znode would fail a single read, and show as an error in traces.
-            return (await ReadChunkAsync([path], token).ConfigureAwait(false)).SingleOrDefault();
+            var results = await ReadExistingAsync([path], static (batch, one) => batch.GetData(one), token).ConfigureAwait(false);
+            return RecordsOf(results).SingleOrDefault();
         },
         cancellationToken);
 
@@ -56,18 +60,13 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
     /// <remarks>The znodes share their requests, because most buckets have only one or two records.</remarks>
     public async Task<List<Record>> ReadChildrenAsync(string[] parents, string prefix, CancellationToken cancellationToken)
     {
-        var lists = await ReadOrDefaultAsync(
-            parents[0], [], token => ReadExistingAsync(parents, static (batch, path) => batch.GetChildren(path), token),
-            cancellationToken).ConfigureAwait(false);
+        var lists = await ReadAllAsync(parents, static (batch, path) => batch.GetChildren(path), cancellationToken)
+            .ConfigureAwait(false);
         var paths = lists.OfType<ChildrenRead>().SelectMany(list =>
             list.Names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => $"{list.Path}/{name}"));
-        var records = new List<Record>();
-        foreach (string[] chunk in paths.Chunk(ReadsPerRequest))
-        {
-            records.AddRange(await ReadOrDefaultAsync(chunk[0], [], token => ReadChunkAsync(chunk, token), cancellationToken)
-                .ConfigureAwait(false));
-        }
-        return records;
+        var results = await ReadAllAsync(paths, static (batch, path) => batch.GetData(path), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. RecordsOf(results)];
     }
 
     /// <summary>Creates, sets or deletes a znode, if it has an ETag.</summary>
@@ -84,12 +83,21 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
     public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
         ChangeAsync(path, null, RecordChange.AnyETag, cancellationToken);
 
-    private async Task<List<Record>> ReadChunkAsync(IEnumerable<string> paths, CancellationToken cancellationToken)
+    private static IEnumerable<Record> RecordsOf(IEnumerable<ReadResult> results) =>
+        results.OfType<DataRead>().Select(static read => new Record(read.Path, read.Znode.Data, Record.ETagOf(read.Znode.Stat)));
+
+    private async Task<List<ReadResult>> ReadAllAsync(
+        IEnumerable<string> paths, Func<ReadBatch, string, ReadBatch> add, CancellationToken cancellationToken)
     {
-        var results = await ReadExistingAsync(paths, static (batch, path) => batch.GetData(path), cancellationToken)
-            .ConfigureAwait(false);
-        return [.. results.OfType<DataRead>().Select(
-            static read => new Record(read.Path, read.Znode.Data, Record.ETagOf(read.Znode.Stat)))];
+        var results = new List<ReadResult>();
+        foreach (string[] group in paths.Chunk(ReadsPerRequest * RequestsInFlight))
+        {
+            var responses = await ReadOrDefaultAsync(
+                group[0], [], token => Task.WhenAll(group.Chunk(ReadsPerRequest).Select(one => ReadExistingAsync(one, add, token))),
+                cancellationToken).ConfigureAwait(false);
+            Array.ForEach(responses, results.AddRange);
+        }
+        return results;
     }
 
     private async Task<IReadOnlyList<ReadResult>> ReadExistingAsync(

@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Coordination.Client.Recipes;
 using Coordination.Providers.Records;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -14,13 +14,11 @@ namespace Coordination.Providers.Reminders;
 /// <summary>The reminders of an application, one znode each. A range of hashes is a range of buckets.</summary>
 internal sealed partial class CoordinationReminderTable : IReminderTable
 {
-    private const int BitsBelowBucket = 32 - 4 * ZnodeLayout.BucketDigits;
+    // Limits the records that are in memory at a time.
+    private const int BucketsPerRead = 1024;
 
-    // Orleans reads all ranges of a silo at once. The limit is for all of them, so that other requests of the client wait little.
-    private const int MaxConcurrentReads = 2;
-    private const int BucketsPerRead = 256;
-
-    private readonly SemaphoreSlim _bucketReads = new(MaxConcurrentReads);
+    // Orleans reads all ranges of a silo at once. On its own, each would list all buckets, and send small requests.
+    private readonly CallBatcher<RangeRead, ReminderTableData> _rangeReads;
     private readonly RecordStore _store;
     private readonly string _table;
     private readonly ILogger _logger;
@@ -31,6 +29,7 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
         _store = stores.Open<CoordinationReminderOptions>();
         _table = ZnodeLayout.Reminders(_store.Root, cluster.Value.ServiceId);
         _logger = logger;
+        _rangeReads = new(ReadRangesAsync);
     }
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken) =>
@@ -46,20 +45,8 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
         return new ReminderTableData(records.Select(Load).Where(entry => entry.GrainId == grainId));
     }
 
-    public async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
-    {
-        var entries = new ConcurrentQueue<ReminderEntry>();
-        await ForEachRecordAsync(
-            begin, end,
-            record =>
-            {
-                if (TryLoad(record) is { } entry && IsInRange(entry.GrainId.GetUniformHashCode(), begin, end))
-                    entries.Enqueue(entry);
-                return Task.CompletedTask;
-            },
-            cancellationToken).ConfigureAwait(false);
-        return new ReminderTableData(entries);
-    }
+    public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken) =>
+        _rangeReads.CallAsync(new RangeRead(begin, end), cancellationToken).AsTask();
 
     // The entry's ETag is no condition: Orleans has none when it updates a reminder.
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
@@ -79,8 +66,12 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
         && (await _store.ChangeAsync(ZnodeLayout.Reminder(_table, grainId, reminderName), null, eTag, cancellationToken)
             .ConfigureAwait(false)).IsApplied;
 
-    public Task TestOnlyClearTable(CancellationToken cancellationToken) =>
-        ForEachRecordAsync(0, 0, record => _store.DeleteAsync(record.Path, cancellationToken), cancellationToken);
+    public async Task TestOnlyClearTable(CancellationToken cancellationToken)
+    {
+        string[] buckets = await ListBucketsAsync(static _ => true, cancellationToken).ConfigureAwait(false);
+        foreach (var record in await _store.ReadChildrenAsync(buckets, "", cancellationToken).ConfigureAwait(false))
+            await _store.DeleteAsync(record.Path, cancellationToken).ConfigureAwait(false);
+    }
 
     public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) => ReadRow(grainId, reminderName, default);
 
@@ -95,16 +86,6 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
 
     public Task TestOnlyClearTable() => TestOnlyClearTable(CancellationToken.None);
 
-    // A range excludes its beginning and wraps around. If both ends are equal, it is the whole ring.
-    private static bool IsInRange(uint hash, uint begin, uint end) =>
-        begin < end ? hash > begin && hash <= end : hash > begin || hash <= end;
-
-    // A bucket and a range overlap if the bucket's last hash is in the range, or the range's last hash is in the bucket.
-    private static bool Overlaps(string bucket, uint begin, uint end) =>
-        bucket.Length == ZnodeLayout.BucketDigits
-        && uint.TryParse(bucket, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint number)
-        && (IsInRange(((number + 1) << BitsBelowBucket) - 1, begin, end) || end >> BitsBelowBucket == number);
-
     private static string Encode(IdSpan id)
     {
         byte[] bytes = id.AsSpan().ToArray();
@@ -114,7 +95,8 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
     private static IdSpan Decode(string text)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(text);
-        return new IdSpan(WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length));
+        bool isEscaped = bytes.AsSpan().ContainsAny((byte)'%', (byte)'+');
+        return new IdSpan(isEscaped ? WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length) : bytes);
     }
 
     private static ReminderEntry Load(Record record)
@@ -147,25 +129,30 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
         }
     }
 
-    /// <summary>Visits the records of all buckets that overlap a range.</summary>
-    private async Task ForEachRecordAsync(uint begin, uint end, Func<Record, Task> visit, CancellationToken cancellationToken)
+    private async Task ReadRangesAsync(IReadOnlyList<RangeRead> reads, CancellationToken cancellationToken)
+    {
+        string[] buckets = await ListBucketsAsync(bucket => reads.Any(read => read.Overlaps(bucket)), cancellationToken)
+            .ConfigureAwait(false);
+        List<(ReminderEntry Entry, uint Hash)> entries = [];
+        foreach (string[] chunk in buckets.Chunk(BucketsPerRead))
+        {
+            var records = await _store.ReadChildrenAsync(chunk, "", cancellationToken).ConfigureAwait(false);
+            entries.AddRange(records.Select(TryLoad).OfType<ReminderEntry>()
+                .Select(static entry => (entry, entry.GrainId.GetUniformHashCode())));
+        }
+        foreach (var read in reads)
+            read.TrySetResult(new ReminderTableData(entries.Where(one => read.Contains(one.Hash)).Select(static one => one.Entry)));
+    }
+
+    /// <summary>Syncs, and returns the paths of the existing buckets whose numbers are selected.</summary>
+    private async Task<string[]> ListBucketsAsync(Func<uint, bool> selects, CancellationToken cancellationToken)
     {
         await _store.SyncAsync(cancellationToken).ConfigureAwait(false);
         var buckets = await _store.ListAsync(_table, cancellationToken).ConfigureAwait(false);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentReads, CancellationToken = cancellationToken };
-        var paths = buckets.Where(bucket => Overlaps(bucket, begin, end)).Select(bucket => $"{_table}/{bucket}");
-        await Parallel.ForEachAsync(paths.Chunk(BucketsPerRead), parallel, async (chunk, token) =>
-        {
-            await _bucketReads.WaitAsync(token).ConfigureAwait(false);
-            try
-            {
-                foreach (var record in await _store.ReadChildrenAsync(chunk, "", token).ConfigureAwait(false))
-                    await visit(record).ConfigureAwait(false);
-            }
-            finally
-            {
-                _bucketReads.Release();
-            }
-        }).ConfigureAwait(false);
+        return [.. buckets.Where(IsSelected).Select(bucket => $"{_table}/{bucket}")];
+
+        bool IsSelected(string bucket) => bucket.Length == ZnodeLayout.BucketDigits
+            && uint.TryParse(bucket, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint number)
+            && selects(number);
     }
 }

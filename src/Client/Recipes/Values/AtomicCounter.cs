@@ -8,8 +8,8 @@ namespace Coordination.Client.Recipes;
 public sealed class AtomicCounter
 {
     private readonly AtomicValue _value;
-    private readonly CallBatcher _reads;
-    private readonly CallBatcher _additions;
+    private readonly CallBatcher<CounterCall, long> _reads;
+    private readonly CallBatcher<CounterCall, long> _additions;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -17,8 +17,8 @@ public sealed class AtomicCounter
     public AtomicCounter(ICoordinationClient client, string path)
     {
         _value = new AtomicValue(client, path);
-        _reads = new CallBatcher(ReadAllAsync);
-        _additions = new CallBatcher(AddAllAsync);
+        _reads = new CallBatcher<CounterCall, long>(ReadAllAsync);
+        _additions = new CallBatcher<CounterCall, long>(AddAllAsync);
     }
 
     /// <summary>Reads the number; 0 if it was never set.</summary>
@@ -87,4 +87,10 @@ public sealed class AtomicCounter
         sizeof(long) => BinaryPrimitives.ReadInt64BigEndian(bytes.Span),
         _ => throw new FormatException($"the znode has {bytes.Length} bytes; a counter has {sizeof(long)}"),
     };
+}
+
+/// <summary>A call of an <see cref="AtomicCounter"/>, with the number that it adds.</summary>
+internal sealed class CounterCall(long number) : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    internal long Number => number;
 }

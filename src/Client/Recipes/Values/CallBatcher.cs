@@ -2,24 +2,19 @@ using System.Diagnostics;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>A call of an <see cref="AtomicCounter"/>, with the number that it adds.</summary>
-internal sealed class CounterCall(long number) : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
-{
-    internal long Number => number;
-}
-
 /// <summary>Lets concurrent calls share their requests. One batch runs at a time, and the calls that arrive meanwhile form the
 /// next one. So each call is served by requests that began after it.</summary>
 /// <param name="run">Serves a batch, and completes its calls. An exception fails those that it has not completed. Its token is
 /// cancelled when all calls are.</param>
-internal sealed class CallBatcher(Func<IReadOnlyList<CounterCall>, CancellationToken, Task> run)
+internal sealed class CallBatcher<TCall, TResult>(Func<IReadOnlyList<TCall>, CancellationToken, Task> run)
+    where TCall : TaskCompletionSource<TResult>
 {
     private readonly Lock _gate = new();
 
     // The calls of the next batch; null while no batch runs.
-    private HashSet<CounterCall>? _waiting;
+    private HashSet<TCall>? _waiting;
 
-    internal async ValueTask<long> CallAsync(CounterCall call, CancellationToken cancellationToken)
+    internal async ValueTask<TResult> CallAsync(TCall call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         bool isFirst;
@@ -35,7 +30,7 @@ internal sealed class CallBatcher(Func<IReadOnlyList<CounterCall>, CancellationT
         return await call.Task.ConfigureAwait(false);
     }
 
-    private void Cancel(CounterCall call, CancellationToken cancellationToken)
+    private void Cancel(TCall call, CancellationToken cancellationToken)
     {
         lock (_gate)
             _waiting?.Remove(call);
@@ -52,17 +47,17 @@ internal sealed class CallBatcher(Func<IReadOnlyList<CounterCall>, CancellationT
         }
     }
 
-    private List<CounterCall>? TakeBatch()
+    private List<TCall>? TakeBatch()
     {
         lock (_gate)
         {
-            List<CounterCall> calls = [.. _waiting!];
+            List<TCall> calls = [.. _waiting!];
             _waiting = calls.Count > 0 ? [] : null;
             return calls.Count > 0 ? calls : null;
         }
     }
 
-    private async Task RunAsync(List<CounterCall> calls)
+    private async Task RunAsync(List<TCall> calls)
     {
         using var abandoned = new CancellationTokenSource();
         var running = run(calls, abandoned.Token);
