@@ -102,6 +102,30 @@ public sealed partial class VersionedConfigurationTests(Servers servers) : Clien
         Assert.Equal(["a", "b", null], names);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    public async Task Follower_keeps_its_value_after_a_write_without_one(string data)
+    {
+        var (log, names) = (new RecordedLog(), new ConcurrentQueue<string?>());
+        await using var client = await ConnectAsync(Options(ServerKind.Silo) with { LoggerFactory = log });
+        await client.CreateAsync(_path, data);
+        await using var live = await Open(client).FollowAsync(plan => names.Enqueue(plan?.Name));
+        Assert.Equal((null, 0, false), (live.Current.Value, live.Current.Version, live.IsStale));
+        await Open(client).UpdateAsync(static _ => new() { Name = "a" });
+        await live.WaitForOwnWritesAsync();
+
+        await client.SetDataAsync(_path, data);
+        await live.WaitForOwnWritesAsync();
+
+        Assert.Equal(("a", 1, true, true), (live.Current.Value?.Name, live.Current.Version, live.IsUnreadable, live.IsStale));
+        Assert.Contains(_path, Assert.Single(log.Warnings));
+        await Open(client).UpdateAsync(static _ => new() { Name = "b" });
+        await Wait.UntilAsync(() => names.Contains("b"));
+        Assert.Equal(["a", "b"], names);
+        Assert.False(live.IsStale);
+    }
+
     private VersionedConfiguration<Plan> Open(ICoordinationClient client) => new(client, _path, PlanJson.Default.Plan);
 
     internal sealed record Plan

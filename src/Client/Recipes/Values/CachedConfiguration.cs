@@ -29,7 +29,8 @@ public sealed class CachedConfiguration<T> : IAsyncDisposable
     /// do not modify it.</summary>
     public (T? Value, int Version) Current => _view!.Current;
 
-    /// <summary>Whether the client may not read the znode, or cannot parse its data. The cause is logged.</summary>
+    /// <summary>Whether the client may not read the znode, or cannot parse its data. That includes empty data and JSON's
+    /// <c>null</c> after a value. The cause is logged.</summary>
     public bool IsUnreadable => _view!.IsUnreadable;
 
     /// <summary>Whether <see cref="Current"/> may be outdated, because the connection was lost or it <see cref="IsUnreadable"/>.
@@ -46,6 +47,8 @@ public sealed class CachedConfiguration<T> : IAsyncDisposable
 
     internal Task StartAsync(CancellationToken cancellationToken) => _cache.StartAsync(cancellationToken);
 
+    private static bool IsBlank(Znode? znode, View? view) => znode is not null && view is { Current.Value: null };
+
     private void Apply(CacheUpdate update, CacheLog log)
     {
         if (update.Unreadable.Count > 0)
@@ -53,19 +56,29 @@ public sealed class CachedConfiguration<T> : IAsyncDisposable
             _view = _view! with { IsUnreadable = true };
             return;
         }
-        var view = Parse(_cache.Snapshot.Find(_cache.Path), out var failure);
+        var znode = _cache.Snapshot.Find(_cache.Path);
+        var view = Parse(znode, out var failure);
         if (failure is not null && _view is null)
             throw new JsonException($"cannot parse the data of {_cache.Path}: {failure.Message}", failure);
-        if (failure is not null)
-            log.Invalid(_cache.Path, failure.Message);
-        _view = view ?? _view! with { IsUnreadable = true };
+        // A script writes no bytes if its variable is unset. Only a deletion removes the value.
+        bool losesValue = _view?.Current.Value is not null && IsBlank(znode, view);
+        if (failure is null && !losesValue)
+        {
+            _view = view;
+            return;
+        }
+        log.Invalid(_cache.Path, failure?.Message ?? "it is empty or null. To remove the value, delete the znode");
+        _view = _view! with { IsUnreadable = true };
     }
 
     // The handler can be behind the cache, so it gets its own object.
     private IEnumerable<HandlerCall> CallsOf(CacheUpdate update, Func<T?, Task> changed)
     {
-        if (update.Changes is [{ IsUnreadable: false } change] && Parse(change.Now, out _) is { } view)
+        if (update.Changes is [{ IsUnreadable: false } change] && Parse(change.Now, out _) is { } view
+            && !IsBlank(change.Now, view))
+        {
             yield return new HandlerCall(change.Path, () => changed(view.Current.Value));
+        }
     }
 
     private View? Parse(Znode? znode, out Exception? failure)
