@@ -37,6 +37,8 @@ namespace Coordination.Client;
 /// trigger can wait in each instance. After a wait of <c>MissedAfter</c>, only the newest firing runs, unless the trigger ignores
 /// misfires. An instance leaves a deferred or recovered firing to the others if it has no free thread for a minute. It also does so
 /// if it has paused the trigger meanwhile, or has removed a trigger that had further times.</para>
+/// <para>In Quartz.NET 4, a deferred or recovered firing keeps its retries and its continuations. Its retries have the key of
+/// its own trigger, so pause the job to pause them. A continuation that repeats is unscheduled, with an error in the log.</para>
 /// </remarks>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The required parameters differ, so no call is ambiguous.")]
 public static class CoordinationQuartzExtensions

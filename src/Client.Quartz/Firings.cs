@@ -24,7 +24,12 @@ internal sealed class Firings(TriggerJobs jobs)
     private readonly ConcurrentDictionary<IJobExecutionContext, Firing> _running = new(ReferenceEqualityComparer.Instance);
     private readonly ConcurrentDictionary<TriggerKey, Firing> _byStandIn = new();
 
+    internal TriggerJobs Jobs => jobs;
+
     internal static JobTick? TickOf(IJobExecutionContext context) => _ticks.TryGetValue(context, out var tick) ? tick : null;
+
+    /// <summary>The trigger of the vetoed firing for which a stand-in runs; null for any other run.</summary>
+    internal ITrigger? ReplacedBy(IJobExecutionContext context) => _running.GetValueOrDefault(context)?.Vetoed;
 
     internal EarlierFirings CreateEarlier() => new(jobs, this, _shutdown.Token);
 
@@ -43,8 +48,11 @@ internal sealed class Firings(TriggerJobs jobs)
         // A job that asks to be refired keeps its claim.
         if (_running.ContainsKey(context))
             return false;
-        if (StandIn.Is(context.Trigger.Key))
-            return !(_byStandIn.TryRemove(context.Trigger.Key, out var waiting) && Start(waiting, context));
+        if (_byStandIn.TryRemove(context.Trigger.Key, out var waiting))
+            return !Start(waiting, context);
+        // No firing waits for this stand-in any more. But the retry of a stand-in is a firing of its own.
+        if (StandIn.Is(context.Trigger.Key) && QuartzVersion.RetryAttemptOf(context) == 0)
+            return true;
         var firing = new Firing(CancellationTokenSource.CreateLinkedTokenSource(_shutdown.Token));
         firing.Run = RunAsync(OriginalFiring.Of(context), firing, (work, stop) =>
             jobs.RunAsync(context, work, () => firing.IsInTime.TrySetResult(false), stop));
@@ -128,13 +136,14 @@ internal sealed class Firings(TriggerJobs jobs)
     private async Task StartStandInAsync(OriginalFiring original, JobTick tick, Firing firing)
     {
         var trigger = StandIn.For(original, isRecovery: tick.Attempt > 1);
+        firing.Vetoed = original.Trigger;
         _byStandIn[trigger.Key] = firing;
         try
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(firing.Stop.Token, tick.Interrupted);
             if (await StandIn.IsWithdrawnAsync(original, either.Token).ConfigureAwait(false))
                 throw new OperationCanceledException("the trigger was paused or removed");
-            await StandIn.ScheduleAsync(original, trigger, either.Token).ConfigureAwait(false);
+            await StandIn.ScheduleAsync(original.Scheduler, original.JobDetail, trigger, either.Token).ConfigureAwait(false);
             await firing.Started.Task.WaitAsync(_maxWaitForThread, either.Token).ConfigureAwait(false);
         }
         catch (Exception exception)
@@ -192,6 +201,8 @@ internal sealed class Firings(TriggerJobs jobs)
         public Task Run { get; set; } = Task.CompletedTask;
 
         public JobTick? Tick { get; set; }
+
+        public ITrigger? Vetoed { get; set; }
 
         public Exception? Failure { get; set; }
     }

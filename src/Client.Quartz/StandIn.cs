@@ -26,7 +26,12 @@ internal static class StandIn
             .WithSimpleSchedule(QuartzVersion.IgnoreMisfires).Build();
         foreach (var (name, value) in trigger.JobDataMap)
             standIn.JobDataMap[name] = value;
-        Describe(standIn.JobDataMap, original);
+        // The retry of a stand-in still belongs to the application's trigger.
+        if (!Is(trigger.Key))
+            Describe(standIn.JobDataMap, original);
+#if QUARTZ4
+        QuartzVersion.CopyRetries(original, standIn);
+#endif
         return standIn;
     }
 
@@ -40,19 +45,19 @@ internal static class StandIn
             && original.Trigger.GetFireTimeAfter(DateTimeOffset.UtcNow.AddSeconds(1)) is not null);
     }
 
-    /// <summary>Schedules it. Quartz.NET deletes a job that is not durable with its last trigger, which can happen at any
+    /// <summary>Schedules a trigger. Quartz.NET deletes a job that is not durable with its last trigger, which can happen at any
     /// time.</summary>
-    internal static async Task ScheduleAsync(OriginalFiring original, ITrigger standIn, CancellationToken cancellationToken)
+    internal static async Task ScheduleAsync(
+        IScheduler scheduler, IJobDetail job, ITrigger trigger, CancellationToken cancellationToken)
     {
-        var (scheduler, job) = (original.Scheduler, original.JobDetail);
         for (int tries = 1; ; tries++)
         {
             try
             {
                 if (await scheduler.GetJobDetail(job.Key, cancellationToken).ConfigureAwait(false) is null)
-                    await scheduler.ScheduleJob(job, standIn, cancellationToken: cancellationToken).ConfigureAwait(false);
+                    await scheduler.ScheduleJob(job, trigger, cancellationToken: cancellationToken).ConfigureAwait(false);
                 else
-                    await scheduler.ScheduleJob(standIn, cancellationToken: cancellationToken).ConfigureAwait(false);
+                    await scheduler.ScheduleJob(trigger, cancellationToken: cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (SchedulerException) when (tries < MaxTries)
@@ -63,7 +68,7 @@ internal static class StandIn
     }
 
     /// <summary>Sets <see cref="IJobExecutionContext.Recovering"/>. The in-memory store never does, and only a store can.</summary>
-    internal static void MarkRecovering(IJobExecutionContext context, ILogger? logger)
+    internal static void MarkRecovering(IJobExecutionContext context, ILogger logger)
     {
         if (!Is(context.Trigger.Key))
             Describe(context.MergedJobDataMap, OriginalFiring.Of(context));
@@ -74,7 +79,7 @@ internal static class StandIn
         }
         catch (MissingFieldException)
         {
-            logger?.LogWarning("This version of Quartz.NET cannot report Recovering; use GetJobTick().Attempt instead");
+            logger.LogWarning("This version of Quartz.NET cannot report Recovering; use GetJobTick().Attempt instead");
         }
     }
 

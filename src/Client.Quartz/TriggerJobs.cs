@@ -25,7 +25,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
 
     private string OncePath => $"{root}/once";
 
-    internal ILogger? Logger => options.Logger;
+    internal ILogger Logger => options.Logger ?? RecipeLog.Of(client).Logger;
 
     internal StartupFirings Startup { get; } = new(client, root);
 
@@ -37,7 +37,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
     internal async Task RunAsync(IJobExecutionContext context, Func<JobTick, Task> work, Action waiting, CancellationToken stopping)
     {
         var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
-        if (Startup.TryAdd(context.Trigger))
+        if (QuartzVersion.RetryAttemptOf(context) == 0 && Startup.TryAdd(context.Trigger))
         {
             string name = Uri.EscapeDataString(context.Trigger.Key.ToString());
             var first = await Startup.JoinAsync(name, fired, stopping).ConfigureAwait(false);
@@ -78,10 +78,10 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
         new TickRequest(original.Scheduled), work, stopping);
 
     internal void ReportFailure(TriggerKey trigger, Exception exception) =>
-        Logger?.LogError(exception, "This instance cannot run or take over a firing of the trigger {Trigger}", trigger);
+        Logger.LogError(exception, "This instance cannot run or take over a firing of the trigger {Trigger}", trigger);
 
     internal void ReportUnknownScheduler() =>
-        Logger?.LogWarning("The scheduler is not in Quartz.NET's repository, so it recovers no firing from before its start");
+        Logger.LogWarning("The scheduler is not in Quartz.NET's repository, so it recovers no firing from before its start");
 
     private Task<bool> RunTickAsync(
         IJobDetail detail, string path, JobSchedule schedule, TickRequest request, Func<JobTick, Task> work,
@@ -202,7 +202,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
         }
         catch (CoordinationException exception)
         {
-            options.Logger?.LogWarning(
+            Logger.LogWarning(
                 "Cannot delete the old znodes in {Path}; retrying in an hour. {Reason}", OncePath, exception.Message);
         }
     }

@@ -6,11 +6,15 @@ namespace Coordination.Client;
 internal sealed class FiringListener(Firings firings) : ISchedulerListener, ITriggerListener, IJobListener
 {
     private readonly EarlierFirings _earlier = firings.CreateEarlier();
+    private readonly Continuations _continuations = new(firings);
 
     public string Name => "Coordination";
 
     // Only version 3 needs the scheduler or the services: here, the events name their scheduler.
     internal static FiringListener For(object _, Firings firings) => new(firings);
+
+    public ValueTask SchedulerStarting(IScheduler scheduler, CancellationToken cancellationToken) =>
+        new(_continuations.StartingAsync(scheduler, cancellationToken));
 
     public ValueTask SchedulerStarted(IScheduler scheduler, CancellationToken cancellationToken) =>
         new(_earlier.StartedAsync(scheduler));
@@ -18,11 +22,11 @@ internal sealed class FiringListener(Firings firings) : ISchedulerListener, ITri
     public ValueTask JobScheduled(IScheduler scheduler, ITrigger trigger, CancellationToken cancellationToken)
     {
         _earlier.Scheduled(trigger.Key);
-        return default;
+        return new(_continuations.ScheduledAsync(scheduler, trigger, cancellationToken));
     }
 
     public ValueTask<bool> VetoJobExecution(ITrigger trigger, IJobExecutionContext context, CancellationToken cancellationToken) =>
-        new(firings.VetoAsync(context));
+        new(_continuations.VetoAsync(context, cancellationToken));
 
     public ValueTask JobWasExecuted(
         IJobExecutionContext context, JobExecutionException? jobException, CancellationToken cancellationToken)

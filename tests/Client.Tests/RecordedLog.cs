@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Testing;
 
-/// <summary>Records log messages. The tests of the frontend also compile this file.</summary>
+/// <summary>Records log messages. The tests of the frontend and of Quartz.NET 4 also compile this file.</summary>
 internal sealed class RecordedLog : ILoggerFactory, ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<(LogLevel Level, string Message, Exception? Failure)> _entries = new();
