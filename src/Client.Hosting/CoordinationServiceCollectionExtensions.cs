@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -145,6 +146,7 @@ public static class CoordinationServiceCollectionExtensions
         {
             ConnectionString = NamedConnectionString.Resolve(connectionString, provider.GetService<IConfiguration>()),
             LoggerFactory = provider.GetService<ILoggerFactory>(),
+            MeterFactory = provider.GetService<IMeterFactory>(),
         };
         options = configure(provider, options);
         var client = new CoordinationClient(options);

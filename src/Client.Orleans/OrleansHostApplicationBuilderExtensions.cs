@@ -63,7 +63,11 @@ public static class OrleansHostApplicationBuilderExtensions
         builder.Services.AddSession(static (provider, defaults) =>
         {
             var options = provider.GetRequiredService<GatewayTarget>().Options;
-            return options with { LoggerFactory = options.LoggerFactory ?? defaults.LoggerFactory };
+            return options with
+            {
+                LoggerFactory = options.LoggerFactory ?? defaults.LoggerFactory,
+                MeterFactory = options.MeterFactory ?? defaults.MeterFactory,
+            };
         });
         new ClientRegistration(name, isTcp: false, ReadTarget).AddTo(builder);
         if (!hasOwnOrleans)

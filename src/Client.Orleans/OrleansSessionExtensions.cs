@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Coordination.Client.Gateways;
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -38,6 +39,7 @@ public static class OrleansSessionExtensions
             {
                 ConnectionString = "/",
                 LoggerFactory = provider.GetService<ILoggerFactory>(),
+                MeterFactory = provider.GetService<IMeterFactory>(),
             };
             options = configure(provider, options).UseOrleans(grains);
             var client = new CoordinationClient(options);

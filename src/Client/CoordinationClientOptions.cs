@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Security;
 using Coordination.Client.Connecting;
@@ -118,6 +119,10 @@ public sealed record CoordinationClientOptions
 
     /// <summary>Creates the client's logger; null for no log.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
+
+    /// <summary>Creates the meter of the client and its recipes; null for a meter that the process shares. A host sets its
+    /// own factory.</summary>
+    public IMeterFactory? MeterFactory { get; init; }
 
     /// <summary>The clock for timeouts, delays and timers.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

@@ -41,6 +41,8 @@ internal sealed class ClientContext(
 
     /// <summary>Whether the application has something that is valid only while the session stays on its silo.</summary>
     internal bool IsPinned { get; set; }
+
+    internal ClientMetrics Metrics { get; } = ClientMetrics.From(options.MeterFactory);
 }
 
 /// <summary>The time in which a client has one connection and the same identities. A cache reads everything again in each epoch.

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Coordination.Client.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Connecting;
@@ -150,7 +149,7 @@ internal sealed class ResponseReader(
         context.Window.OnAnswered(isLate);
         context.LastZxid.Advance(header.Zxid);
         request.Zxid = header.Zxid;
-        ClientDiagnostics.Answered(request, header.Error, _time);
+        context.Metrics.Answered(request, header.Error, _time);
         request.Answer(header.Error, ref reader);
         // The server closes the connection now. The next connection shows whether the session has ended.
         if (header.Error is ErrorCode.SessionExpired or ErrorCode.SessionMoved)

@@ -1,5 +1,3 @@
-using Coordination.Client.Diagnostics;
-
 namespace Coordination.Client.Connecting;
 
 /// <summary>Ends sessions, and expires them by the client's own clock.</summary>
@@ -119,7 +117,7 @@ internal sealed class SessionExpiration : IAsyncDisposable
             else
                 _context.Log.Ended(session.Id, end);
             if (state == SessionState.Expired)
-                ClientDiagnostics.SessionExpired();
+                _context.Metrics.SessionExpired();
         }
         _context.Watches.NotifyEnded(state);
     }

@@ -1,5 +1,4 @@
 using System.Text;
-using Coordination.Client.Diagnostics;
 using Coordination.Client.Requests;
 using Coordination.Protocol;
 
@@ -246,7 +245,7 @@ internal sealed class SessionManager : IAsyncDisposable
 
     private void ReportLoss(ClientSession session, ServerAddress server, Exception? reason)
     {
-        ClientDiagnostics.ConnectionLost(server);
+        _context.Metrics.ConnectionLost(server);
         _context.Log.Lost(session.Id, server, reason?.Message ?? string.Empty);
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Coordination.Client;
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -42,6 +43,7 @@ internal sealed class RecordStores(IServiceProvider services) : IAsyncDisposable
         {
             ConnectionString = servers,
             LoggerFactory = services.GetService<ILoggerFactory>(),
+            MeterFactory = services.GetService<IMeterFactory>(),
         };
         var ofApplication = services.GetService<ApplicationConnection>()?.Apply(services, defaults);
         bool isConfigured = ofApplication is null && provider.Configured.Servers == servers;

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using System.Reflection;
-using System.Runtime.Loader;
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Client.Tests.Operations;
 
@@ -141,25 +141,66 @@ public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
         Task ReadAsync(string name) => client.ExistsAsync($"{root}/{name}").AsTask();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_and_recipes_measure_with_the_factory_of_their_host(bool usesOrleans)
+    {
+        await using var silo = await TestSilo.StartAsync();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        if (usesOrleans)
+            builder.AddCoordinationOrleansClient(silo.GatewayConnectionString);
+        else
+            builder.Services.AddCoordination(silo.ConnectionString);
+        using var host = builder.Build();
+        var factory = host.Services.GetRequiredService<IMeterFactory>();
+        var measured = new ConcurrentDictionary<string, bool>();
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, own) =>
+            {
+                if (instrument.Meter.Scope == factory && instrument.Meter.Name == CoordinationClient.MeterName)
+                    own.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<long>((instrument, _, _, _) => measured[instrument.Name] = true);
+        listener.SetMeasurementEventCallback<double>((instrument, _, _, _) => measured[instrument.Name] = true);
+        listener.Start();
+        await host.StartAsync();
+        var client = host.Services.GetRequiredService<ICoordinationClient>();
+
+        await new DistributedJob(client, "/job", CronSchedule.Parse("@daily")).RunNowAsync(static (_, _) => Task.CompletedTask);
+        var queue = new DistributedQueue(client, "/queue", "/claims");
+        await queue.PutAsync("1"u8.ToArray());
+        await (await queue.TakeAsync()).CompleteAsync();
+
+        Assert.Equal(
+            ["coordination.client.job.runs", "coordination.client.operation.duration", "coordination.client.queue.attempts"],
+            measured.Keys.Order(StringComparer.Ordinal));
+        await host.StopAsync();
+    }
+
     [Fact]
     public void Runs_of_many_jobs_keep_their_outcomes_within_two_thousand_series()
     {
-        // A copy of the assembly, because the names of jobs are limited for the whole process.
-        var context = new AssemblyLoadContext("metrics");
-        var diagnostics = context.LoadFromAssemblyPath(typeof(ClientDiagnostics).Assembly.Location)
-            .GetType(typeof(ClientDiagnostics).FullName!)!;
-        var ended = diagnostics.GetMethod(nameof(ClientDiagnostics.JobEnded), BindingFlags.NonPublic | BindingFlags.Static)!
-            .CreateDelegate<Action<string, string>>();
-        object? counter = diagnostics.GetField("_jobRuns", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null);
+        using var meter = new Meter("own");
+        var metrics = new ClientMetrics(meter);
         var runs = new List<(object? Job, object? Outcome)>();
-        using var listener = new MeterListener();
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, own) =>
+            {
+                if (instrument.Meter == meter)
+                    own.EnableMeasurementEvents(instrument);
+            },
+        };
         listener.SetMeasurementEventCallback<long>((_, _, tags, _) => runs.Add((tags[0].Value, tags[1].Value)));
-        listener.EnableMeasurementEvents((Instrument)counter!);
+        listener.Start();
 
         foreach (string outcome in (string[])["succeeded", "failed", "retried", "skipped", "abandoned"])
         {
             for (int job = 0; job < 2000; job++)
-                ended($"/{job}", outcome);
+                metrics.JobEnded($"/{job}", outcome);
         }
 
         Assert.Equal(2000, runs.Count(static run => run.Outcome is "failed"));

@@ -62,7 +62,7 @@ internal sealed class JobStore(DistributedJob job)
         // The firings of a trigger can arrive in any order, so one that was passed over may still run.
         foreach (var result in change.Results.Where(result => result.Outcome != JobOutcome.Skipped || job.TriggerName is null))
         {
-            ClientDiagnostics.JobEnded(job.MetricName, result.Outcome.ToString().ToLowerInvariant());
+            ClientMetrics.Of(job.Client).JobEnded(job.MetricName, result.Outcome.ToString().ToLowerInvariant());
             if (result.FencingToken == 0)
                 job.Log.TicksNotRun(job.Path, result.FirstTick, result.Tick, result.Outcome, result.Message);
         }

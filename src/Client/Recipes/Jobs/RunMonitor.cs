@@ -102,7 +102,7 @@ internal sealed class RunMonitor : IAsyncDisposable
     private void ReportHanging(string since)
     {
         _job.Log.TickHangs(_job.Path, _tick.Time, since);
-        ClientDiagnostics.JobHangs(_job.MetricName);
+        ClientMetrics.Of(_job.Client).JobHangs(_job.MetricName);
     }
 
     /// <returns>False if the work has ended.</returns>

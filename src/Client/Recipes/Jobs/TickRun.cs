@@ -171,7 +171,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         if (retryAt is null)
             return;
         job.Log.TickIsRetried(job.Path, tick.Time, retryAt.Value);
-        ClientDiagnostics.JobEnded(job.MetricName, "retried");
+        ClientMetrics.Of(job.Client).JobEnded(job.MetricName, "retried");
     }
 
     // If this fails, the end of the session removes the claim and the lease.

@@ -120,7 +120,7 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
         {
             if (!await Attempts.RunAsync(_client, () => write(linked.Token), linked.Token).ConfigureAwait(false))
                 return false;
-            QueueDiagnostics.AttemptEnded(queue.Path, outcome);
+            ClientMetrics.Of(_client).AttemptEnded(queue.Path, outcome);
             return true;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -111,7 +111,7 @@ internal sealed class QueueWorker(
         if (!await EndsWithinAsync(running, untilWarning, _client.TimeProvider).ConfigureAwait(false))
         {
             queue.Log.ElementHangs(queue.Path, item.Id, (limit.GetValueOrDefault() + untilWarning).TotalSeconds);
-            QueueDiagnostics.WorkerHangs(queue.Path);
+            ClientMetrics.Of(_client).WorkerHangs(queue.Path);
         }
         await cancelling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
