@@ -1,6 +1,9 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+
 namespace Coordination.Deployment.Tests.Packages;
 
-/// <summary>The client in a program that is compiled to native code.</summary>
+/// <summary>The client in a program that is trimmed, or compiled to native code.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "packages")]
 [Collection(PackagesCollection.Name)]
@@ -43,23 +46,52 @@ public sealed class NativeAotTests(PackedLibraries packages)
         }
         """;
 
+    // With these roots, the compiler also warns about the code that the program does not use.
+    private const string Native = """
+        <PropertyGroup><PublishAot>true</PublishAot></PropertyGroup>
+        <ItemGroup>
+          <TrimmerRootAssembly Include="Coordination.Protocol;Coordination.Client;Coordination.Client.Hosting" />
+        </ItemGroup>
+        """;
+
+    // This mode trims only the assemblies that are marked for it.
+    private const string Trimmed = """
+        <PropertyGroup><PublishTrimmed>true</PublishTrimmed><TrimMode>partial</TrimMode></PropertyGroup>
+        """;
+
     [Fact]
-    public async Task Program_with_a_lock_a_queue_and_a_job_runs()
+    public Task Program_with_a_lock_a_queue_and_a_job_runs() => PublishAndRunAsync("native", Native, isNative: true);
+
+    [Fact]
+    public async Task Trimmed_program_runs_without_the_unused_code_of_the_client()
     {
-        string folder = await packages.CreateFolderAsync("native");
+        string published = await PublishAndRunAsync("trimmed", Trimmed, isNative: false);
+
+        Assert.False(HasType("Coordination.Client", "DoubleBarrier"));
+        Assert.False(HasType("Coordination.Client.Hosting", "PartitionedService"));
+        Assert.True(HasType("Coordination.Client", "DistributedLock"));
+
+        bool HasType(string assembly, string type)
+        {
+            using var image = new PEReader(File.OpenRead(Path.Combine(published, $"{assembly}.dll")));
+            var metadata = image.GetMetadataReader();
+            return metadata.TypeDefinitions.Any(one => metadata.GetString(metadata.GetTypeDefinition(one).Name) == type);
+        }
+    }
+
+    /// <returns>The folder of the published program.</returns>
+    private async Task<string> PublishAndRunAsync(string name, string mode, bool isNative)
+    {
+        string folder = await packages.CreateFolderAsync(name);
         var program = new ReadmeProgram("Native", ["Coordination.Client.Hosting", "Microsoft.Extensions.Hosting"], Program, "");
         await program.WriteAsync(folder, isClone: false, "2181", "30000");
-        // With these roots, the compiler also warns about the code that this program does not use.
-        await File.WriteAllTextAsync(Path.Combine(folder, "Directory.Build.props"), """
+        await File.WriteAllTextAsync(Path.Combine(folder, "Directory.Build.props"), $"""
             <Project>
               <PropertyGroup>
-                <PublishAot>true</PublishAot>
                 <InvariantGlobalization>true</InvariantGlobalization>
                 <TrimmerSingleWarn>false</TrimmerSingleWarn>
               </PropertyGroup>
-              <ItemGroup>
-                <TrimmerRootAssembly Include="Coordination.Protocol;Coordination.Client;Coordination.Client.Hosting" />
-              </ItemGroup>
+              {mode}
             </Project>
             """);
         string output = await packages.Machine.RunWithNewPackagesAsync(
@@ -67,6 +99,7 @@ public sealed class NativeAotTests(PackedLibraries packages)
         Assert.False(output.Contains("warning IL"), output);
         await using var silo = await TestSilo.StartAsync();
         string settings = $"--ConnectionStrings:Coordination={silo.ConnectionString} --Coordination:Client:SessionTimeout=0:0:17";
-        Assert.Contains("native True, held True, timeout 17", await UserMachine.RunAsync(folder, $"out/Native {settings}"));
+        Assert.Contains($"native {isNative}, held True, timeout 17", await UserMachine.RunAsync(folder, $"out/Native {settings}"));
+        return Path.Combine(folder, "out");
     }
 }
