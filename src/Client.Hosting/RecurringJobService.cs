@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -36,8 +37,9 @@ internal sealed class RecurringJobService(
         {
             foreach (var (path, job) in jobs)
             {
-                yield return (stop, cancel) => Create(path, job, CancellationToken.None)
-                    .RunAsync((tick, token) => WorkAsync(job.Type, null, tick, token), stop, cancel);
+                yield return (stop, cancel) => RunJobAsync(
+                    Create(path, job, CancellationToken.None), job.Type, (tick, token) => WorkAsync(job.Type, null, tick, token),
+                    stop, cancel);
             }
             foreach (var siblings in sections.GroupBy(static section => section.Parent))
                 yield return (stop, cancel) => FollowAsync(new JobParent(this, [.. siblings], stop, cancel));
@@ -46,6 +48,14 @@ internal sealed class RecurringJobService(
 
     internal DistributedJob Create(string path, RecurringJobRegistration job, CancellationToken replaced, string? version = null) =>
         new(client, path, job.Schedule, Complete(job.Options)) { Limit = _limit, Replaced = replaced, EntryVersion = version };
+
+    internal Task RunJobAsync(
+        DistributedJob job, Type type, Func<JobTick, CancellationToken, Task> work, CancellationToken stopping,
+        CancellationToken cancelled)
+    {
+        var instance = new InstanceNode(job, Services.GetService<IHostEnvironment>()?.ApplicationName ?? "", type.Name);
+        return new JobAdmission(job, instance, work, stopping, cancelled).RunAsync();
+    }
 
     internal Task WorkAsync(Type type, ConfiguredJob? entry, JobTick tick, CancellationToken token) => InScopeAsync(scope =>
     {

@@ -54,7 +54,7 @@ public static class RecurringJobServiceCollectionExtensions
     /// the section has loaded.</summary>
     /// <typeparam name="TJob">The work. It is a scoped service, and can receive its <see cref="ConfiguredJob"/>.</typeparam>
     /// <param name="services">The services.</param>
-    /// <param name="section">The entries by name. Each has the key <c>Cron</c>, and can have those of
+    /// <param name="section">The entries by name. Each has the key <c>Cron</c>, and can have <c>Enabled</c> and those of
     /// <see cref="DistributedJobOptions"/>. Other keys are parameters for the work.</param>
     /// <param name="defaults">The options that an entry does not set; null for the defaults.</param>
     /// <param name="parent">The parent of the jobs' znodes: a path, or a name below <c>/recurring-jobs</c>. Null for that znode

@@ -232,6 +232,7 @@ public sealed class CoordinatingCronTests(Servers servers)
     [Theory]
     [InlineData(2, "root", "/", "@daily", "--", "true")]
     [InlineData(2, "5 fields", "/a", "* *", "--", "true")]
+    [InlineData(2, "Put the dialect before it", "/ambiguous", "0 3 1,15 * 1", "--", "true")]
     [InlineData(2, "Mars/Base", "/a", "@daily", "--time-zone", "Mars/Base", "--", "true")]
     [InlineData(2, "allow", "/a", "@daily", "--overlap", "allow", "--", "true")]
     [InlineData(2, "--name", "/a", "@daily", "--name", "", "--", "true")]

@@ -5,6 +5,7 @@ namespace Coordination.Client.Hosting.Cron;
 
 internal enum CronDialect
 {
+    Cronos,
     Crontab,
     Quartz,
     Spring,
@@ -18,7 +19,7 @@ internal static class CronDialects
     private const int MaxAlternatives = 64;
 
     /// <summary>Reads an expression in Cronos' own dialect, which is the default.</summary>
-    public static CronPattern ReadDefault(string[] fields)
+    private static CronPattern ReadDefault(string[] fields)
     {
         if (fields is not ([['@', ..]] or { Length: 5 or 6 }))
             throw new FormatException("it needs 5 fields, 6 with the second first, or 7 with the year last");
@@ -37,7 +38,7 @@ internal static class CronDialects
             (CronDialect.EventBridge, { Length: 6 }) =>
                 ReadQuartz(["0", .. fields]) with { RunsSkipped = false, RunsRepeated = false },
             (CronDialect.EventBridge, _) => throw new FormatException("it needs 6 fields, with the minute first and the year last"),
-            (not CronDialect.Quartz, [['@', ..]]) => ReadDefault(fields),
+            (CronDialect.Cronos, _) or (not CronDialect.Quartz, [['@', ..]]) => ReadDefault(fields),
             (CronDialect.Crontab, { Length: 5 }) => ReadCrontab(["0", .. fields]),
             (CronDialect.Crontab, _) => throw new FormatException("it needs 5 fields"),
             (CronDialect.Quartz, { Length: 6 or 7 }) => ReadQuartz(fields),

@@ -5,11 +5,14 @@ namespace Coordination.Client.Hosting.Cron;
 /// <summary>What an expression without a dialect means, and whether its author may have meant something else.</summary>
 /// <param name="Pattern">The meaning.</param>
 /// <param name="Other">A dialect that reads it differently; null if all agree.</param>
-internal sealed record CronReading(CronPattern Pattern, (string Name, CronPattern Pattern)? Other)
+/// <param name="HasOtherDays">Whether that dialect has ticks on other days, and not only at other times.</param>
+internal sealed record CronReading(CronPattern Pattern, (string Name, CronPattern Pattern)? Other, bool HasOtherDays = false)
 {
+    private const int ComparedDays = 400;
+
     // The search for a difference visits some consecutive ticks, then one in each hour, then one on each day.
     private static readonly (TimeSpan Skip, int Count)[] s_probes =
-        [(TimeSpan.Zero, 70), (TimeSpan.FromHours(1), 30), (TimeSpan.FromDays(1), 400)];
+        [(TimeSpan.Zero, 70), (TimeSpan.FromHours(1), 30), (TimeSpan.FromDays(1), ComparedDays)];
 
     /// <summary>Reads an expression in the default dialect. If that rejects it, the dialects that accept it must agree.</summary>
     /// <exception cref="FormatException">The expression has no reading, or several.</exception>
@@ -17,11 +20,11 @@ internal sealed record CronReading(CronPattern Pattern, (string Name, CronPatter
     {
         List<(string Name, CronPattern Pattern)> readings = [];
         string? reason = null;
-        void Try(string name, Func<CronPattern> read, bool explains = false)
+        void Try(string reader, Func<CronPattern> read, bool explains = false)
         {
             try
             {
-                readings.Add((name, read()));
+                readings.Add((reader, read()));
             }
             catch (FormatException failure)
             {
@@ -29,19 +32,24 @@ internal sealed record CronReading(CronPattern Pattern, (string Name, CronPatter
             }
         }
 
-        Try("", () => CronDialects.ReadDefault(fields), explains: true);
         foreach (var dialect in Enum.GetValues<CronDialect>().Except([CronDialect.EventBridge]))
-            Try($"{dialect}", () => CronDialects.Read(dialect, fields), fields.Length == 7 && dialect == CronDialect.Quartz);
+        {
+            bool explains = dialect == CronDialect.Cronos || (dialect == CronDialect.Quartz && fields.Length == 7);
+            Try($"{dialect}", () => CronDialects.Read(dialect, fields), explains);
+        }
         // Only an expression that names EventBridge gets its rule for changes of the clock.
         if (fields.Length == 6)
             Try("EventBridge", () => CronDialects.Read(CronDialect.Quartz, ["0", .. fields]));
         if (readings is not [var first, ..])
             throw new FormatException(reason);
         int other = readings.FindIndex(1, one => FindDifference(first.Pattern, one.Pattern, DateTime.UnixEpoch) is not null);
-        return other < 0 ? new CronReading(first.Pattern, null)
-            : first.Name is "" ? new CronReading(first.Pattern, readings[other])
-            : throw new FormatException(
-                $"{first.Name} and {readings[other].Name} read it differently. {Advice(readings[other].Name)}");
+        if (other < 0)
+            return new CronReading(first.Pattern, null);
+        string name = readings[other].Name;
+        if (first.Name != nameof(CronDialect.Cronos))
+            throw new FormatException($"{first.Name} and {name} read it differently. {Advice(name)}");
+        int otherDays = readings.FindIndex(other, one => !HaveSameDays(first.Pattern, one.Pattern));
+        return new CronReading(first.Pattern, readings[Math.Max(other, otherDays)], HasOtherDays: otherDays >= 0);
     }
 
     /// <summary>Shows both readings by their ticks after a time of the clock; null if there is no other.</summary>
@@ -50,7 +58,21 @@ internal sealed record CronReading(CronPattern Pattern, (string Name, CronPatter
         if (Other is not var (name, other))
             return null;
         var from = FindDifference(Pattern, other, now) ?? FindDifference(Pattern, other, DateTime.UnixEpoch)!.Value;
-        return $"'{expression}' is due {Show(Pattern.Next(from))}, but in {name} {Show(other.Next(from))}. {Advice(name)}";
+        return $"'{expression}' is due {Show(Pattern.Next(from))}, but in {name} {Show(other.Next(from))}. {Advice(name)}. "
+            + "The prefix 'cronos:' keeps the first meaning";
+    }
+
+    private static bool HaveSameDays(CronPattern one, CronPattern other)
+    {
+        DateTime? day = DateTime.UnixEpoch;
+        for (int i = 0; i < ComparedDays && day is not null; i++)
+        {
+            var end = day.Value.AddDays(1).AddTicks(-1);
+            day = one.Next(end)?.Date;
+            if (day != other.Next(end)?.Date)
+                return false;
+        }
+        return true;
     }
 
     private static string Advice(string other) => other == "EventBridge"

@@ -29,11 +29,16 @@ public sealed partial class CronSchedule : JobSchedule
     public override string? TimeZoneId =>
         !TimeZone.HasIanaId && TZConvert.TryWindowsToIana(TimeZone.Id, out string? name) ? name : TimeZone.Id;
 
+    internal override bool NeedsDialect => HasOtherDays;
+
+    private bool HasOtherDays { get; init; }
+
     /// <summary>Parses an expression.</summary>
     /// <param name="expression">Minute, hour, day of the month, month and day of the week (0 or 7 for Sunday), optionally after a
     /// field for the second; or a macro such as <c>@daily</c> or <c>@every 90s</c>. If both days are restricted, both must match.
     /// After <c>crontab:</c>, <c>quartz:</c>, <c>spring:</c> or <c>eventbridge:</c>, it has the fields of that scheduler, and
-    /// <see cref="Warning"/> names a remaining difference. It can begin with <c>CRON_TZ=ZONE</c>.</param>
+    /// <see cref="Warning"/> names a remaining difference. It can begin with <c>CRON_TZ=ZONE</c>. If it means other days in one of
+    /// these dialects, a new job needs a prefix, and <c>cronos:</c> names the default.</param>
     /// <param name="timeZone">The time zone; null for that of the expression, or else UTC.</param>
     /// <exception cref="FormatException">The expression is invalid, or is never due.</exception>
     public static CronSchedule Parse(string expression, TimeZoneInfo? timeZone = null)
@@ -46,7 +51,7 @@ public sealed partial class CronSchedule : JobSchedule
             var parts = Prefixes().Match(expression);
             if (parts.Groups["zone"] is { Success: true, Value: var name })
             {
-                var named = FindTimeZone(name) ?? throw new FormatException($"this machine has no time zone '{name}'");
+                var named = TryFindTimeZone(name) ?? throw new FormatException(DescribeMissing(name));
                 timeZone = timeZone is null || timeZone.Id == named.Id || timeZone.HasSameRules(named)
                     ? named
                     : throw new FormatException($"it has another time zone than {timeZone.Id}");
@@ -61,15 +66,11 @@ public sealed partial class CronSchedule : JobSchedule
     }
 
     /// <summary>Finds a time zone by its IANA or Windows name, also where .NET lacks the data to translate them.</summary>
-    /// <returns>Null if this machine has no such zone.</returns>
-    public static TimeZoneInfo? FindTimeZone(string name)
+    /// <exception cref="TimeZoneNotFoundException">This machine has no such zone.</exception>
+    public static TimeZoneInfo FindTimeZone(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        name = name.Trim();
-        return name.Length > 0
-            && (TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) || TZConvert.TryGetTimeZoneInfo(name, out zone))
-            ? zone
-            : null;
+        return TryFindTimeZone(name) ?? throw new TimeZoneNotFoundException(DescribeMissing(name));
     }
 
     /// <inheritdoc/>
@@ -88,7 +89,7 @@ public sealed partial class CronSchedule : JobSchedule
         {
             try
             {
-                if (FindTimeZone(string.Join(' ', words[length..])) is { } zone)
+                if (TryFindTimeZone(string.Join(' ', words[length..])) is { } zone)
                     return Parse(string.Join(' ', words[..length]), zone);
             }
             catch (FormatException)
@@ -98,6 +99,18 @@ public sealed partial class CronSchedule : JobSchedule
         }
         return base.FromDescription(description);
     }
+
+    private static TimeZoneInfo? TryFindTimeZone(string name)
+    {
+        name = name.Trim();
+        return name.Length > 0
+            && (TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) || TZConvert.TryGetTimeZoneInfo(name, out zone))
+            ? zone
+            : null;
+    }
+
+    private static string DescribeMissing(string zone) =>
+        $"this machine has no time zone '{zone}'; names look like Europe/Berlin, and Linux needs the package tzdata";
 
     private static CronSchedule Read(string dialect, string[] fields, TimeZoneInfo zone)
     {
@@ -113,15 +126,19 @@ public sealed partial class CronSchedule : JobSchedule
             var now = DateTime.UtcNow;
             return new CronSchedule(
                 after => reading.Pattern.Next(after, zone), zone, $"{text} {zone.Id}",
-                reading.Describe(text, now + zone.GetUtcOffset(now)) ?? CronCaveats.Find(null, fields, reading.Pattern, zone));
+                reading.Describe(text, now + zone.GetUtcOffset(now)) ?? CronCaveats.Find(null, fields, reading.Pattern, zone))
+            {
+                HasOtherDays = reading.HasOtherDays,
+            };
         }
         var pattern = Enum.TryParse<CronDialect>(dialect, ignoreCase: true, out var known)
             ? CronDialects.Read(known, fields)
             : throw new FormatException(
-                "the dialects are crontab, quartz (also for Taier and DolphinScheduler), spring and eventbridge");
+                "the dialects are cronos, crontab, quartz (also for Taier and DolphinScheduler), spring and eventbridge");
+        // A stored schedule without a prefix has the default dialect. So adding that prefix must not look like a change.
+        string prefix = known == CronDialect.Cronos ? "" : $"{dialect}: ";
         return new CronSchedule(
-            after => pattern.Next(after, zone), zone, $"{dialect}: {text} {zone.Id}",
-            CronCaveats.Find(known, fields, pattern, zone));
+            after => pattern.Next(after, zone), zone, $"{prefix}{text} {zone.Id}", CronCaveats.Find(known, fields, pattern, zone));
     }
 
     private static TimeSpan ReadInterval(string text)

@@ -46,11 +46,14 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
         IsGone = false;
         _parsed = null;
         _parseError = null;
+        // A due tick must not start while the job is looked up.
+        if (entry.IsDisabled)
+            _runner?.Stop();
         try
         {
             CheckName(entry.Name);
             _hasValidName = true;
-            _parsed = entry.Parse(section.Type, section.Defaults, parent.Service.Time.GetUtcNow());
+            _parsed = entry.IsDisabled ? null : entry.Parse(section.Type, section.Defaults, parent.Service.Time.GetUtcNow());
         }
         catch (Exception exception) when (exception is FormatException or ArgumentException)
         {
@@ -58,7 +61,8 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
             // The log must not wait for the servers.
             Log(ProblemOf(exception.Message));
         }
-        IsPlaced &= earlier.Name == entry.Name && earlier.IsValid == (_parsed is not null)
+        bool needsStoredSchedule = _parsed?.Schedule.NeedsDialect == true;
+        IsPlaced &= !needsStoredSchedule && earlier.Name == entry.Name && earlier.IsValid == (_parsed is not null)
             && earlier.DependsOn.SequenceEqual(DependsOn);
     }
 
@@ -77,11 +81,14 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
     /// <summary>Runs the job with the present values if they are valid, and reports what is wrong with them.</summary>
     internal void Apply()
     {
-        var problem = ProblemOf(_parseError?.Message ?? TryRun());
+        if (Entry!.IsDisabled)
+            _runner?.Remove(isFinal: true);
+        string? error = _parsed is null ? _parseError?.Message : TryRun();
+        var problem = ProblemOf(error);
         Log(problem);
         string name = _runner?.Name ?? (_hasValidName ? Entry!.Name : Escape(Entry!.Name));
         // The job itself logs the warning of its schedule.
-        if (_parsed?.Schedule.Warning is { } warning)
+        if (_parsed?.Schedule.Warning is { } warning && warning != error)
             problem = EntryProblem.Of(section.PathOf(Entry!), problem?.Error, [warning, .. problem?.Warnings ?? []]);
         _report.Set(parent.Stored.PathOf(name), problem);
     }
@@ -123,7 +130,8 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
             return error;
         try
         {
-            _runner.Run(section, Entry!, _parsed! with { Options = _parsed.Options with { DependsOn = _placement.DependsOn } });
+            var job = _parsed! with { Options = _parsed.Options with { DependsOn = _placement.DependsOn } };
+            _runner.Run(section, Entry!, job, _placement.State);
             return null;
         }
         catch (ArgumentException exception)

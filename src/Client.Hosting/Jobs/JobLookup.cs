@@ -6,7 +6,8 @@ namespace Coordination.Client.Hosting;
 /// <param name="Name">The name of its job; null if another job has that name.</param>
 /// <param name="DependsOn">Its dependencies, as the stored jobs spell them.</param>
 /// <param name="Error">Why the dependencies are invalid; null if they are not.</param>
-internal sealed record Placement(string? Name, IReadOnlyList<string> DependsOn, string? Error);
+/// <param name="State">The state of its job; null if it has none.</param>
+internal sealed record Placement(string? Name, IReadOnlyList<string> DependsOn, string? Error, JobState? State = null);
 
 /// <summary>Finds the jobs of the entries with one name, and those on which they depend. It watches the sections of these
 /// jobs.</summary>
@@ -41,6 +42,7 @@ internal sealed class JobLookup(JobParent parent, string name)
         }
         var claims = entries.ConvertAll(static entry => entry.Claim);
         ILookup<string, string> children;
+        StoredJob[] stored;
         string?[] names;
         // A record is followed by another read, because another instance can have created the job with another spelling.
         for (int round = 0; ; round++)
@@ -49,7 +51,7 @@ internal sealed class JobLookup(JobParent parent, string name)
             children = await Stored.ListAsync(cancellationToken).ConfigureAwait(false);
             var spellings = children[name].Union(claims.Select(static claim => claim.Running ?? claim.Name)).ToList();
             _watched.UnionWith(spellings);
-            var stored = await ReadAsync(spellings, _signal.Notify, cancellationToken).ConfigureAwait(false);
+            stored = await ReadAsync(spellings, _signal.Notify, cancellationToken).ConfigureAwait(false);
             names = JobPlacement.Choose(claims, stored, Stored.Registered(name));
             bool hasWritten = false;
             foreach (var (claim, chosen) in claims.Zip(names))
@@ -63,7 +65,10 @@ internal sealed class JobLookup(JobParent parent, string name)
         }
         var placements = new List<Placement>();
         foreach (var (entry, chosen) in entries.Zip(names))
-            placements.Add(await PlaceAsync(chosen, entry.DependsOn, children, cancellationToken).ConfigureAwait(false));
+        {
+            var placement = await PlaceAsync(chosen, entry.DependsOn, children, cancellationToken).ConfigureAwait(false);
+            placements.Add(placement with { State = Array.Find(stored, job => job.Name == chosen)?.State });
+        }
         return placements;
     }
 

@@ -1,3 +1,5 @@
+using Coordination.Client.Recipes;
+
 namespace Coordination.Client.Hosting;
 
 /// <summary>An entry that needs a job.</summary>
@@ -22,6 +24,8 @@ internal sealed record StoredJob(string Name, string? Schedule, bool IsRemoved, 
 
     /// <summary>Whether it has other data, or its ACL hides it. The job reports that when it starts.</summary>
     internal bool IsForeign { get; init; }
+
+    internal JobState? State { get; init; }
 }
 
 /// <summary>Decides which job belongs to which entry. Keys ignore case, and paths do not, so the stored jobs decide about the

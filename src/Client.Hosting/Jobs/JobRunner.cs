@@ -27,8 +27,9 @@ internal sealed class JobRunner(JobParent parent, string name)
     /// <summary>Ends when all definitions so far have finished their work, and the removal is recorded.</summary>
     internal Task Completion => Task.WhenAll([.. _runs, _removal]);
 
-    /// <exception cref="ArgumentException">The options contradict each other. The earlier definition continues.</exception>
-    internal void Run(JobSection section, JobEntry entry, RecurringJobRegistration job)
+    /// <exception cref="ArgumentException">The options contradict each other, or the schedule needs a dialect. The earlier
+    /// definition continues.</exception>
+    internal void Run(JobSection section, JobEntry entry, RecurringJobRegistration job, JobState? stored)
     {
         if (Definition is { } earlier && earlier.Entry.HasDefinitionOf(entry)
             && earlier.Recipe.Options.DependsOn.SequenceEqual(job.Options.DependsOn))
@@ -38,6 +39,8 @@ internal sealed class JobRunner(JobParent parent, string name)
         }
         var replaced = new CancellationTokenSource();
         var recipe = parent.Service.Create(_path, job, replaced.Token, entry.Version);
+        if (recipe.FindScheduleError(stored) is { } error)
+            throw new ArgumentException(error);
         Stop();
         var definition = new RunningDefinition(section, recipe, replaced) { Entry = entry };
         recipe.BeforeClaim = token => DeletedEntryCheck.WaitAsync(definition, token);
@@ -76,7 +79,8 @@ internal sealed class JobRunner(JobParent parent, string name)
         {
             try
             {
-                await job.Recipe.RunAsync(WorkAsync, parent.Stopping, parent.Cancelled).ConfigureAwait(false);
+                await parent.Service.RunJobAsync(job.Recipe, job.Section.Type, WorkAsync, parent.Stopping, parent.Cancelled)
+                    .ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
             {

@@ -64,6 +64,7 @@ internal sealed class StoredJobs(RecurringJobService service, string parent)
             return new StoredJob(name, state?.Schedule, state?.IsRemoved == true, owner?.Section, record?.Stat.Czxid ?? 0)
             {
                 IsForeign = (state is null && job is { Data.IsEmpty: false }) || (owner is null && record is not null),
+                State = state,
             };
         }
         catch (AccessDeniedException)

@@ -128,6 +128,9 @@ internal sealed partial class SchedulingLog(ILogger? logger)
     [LoggerMessage(43, LogLevel.Error, "Job {Path} cannot run; retrying in a minute")]
     internal partial void JobCannotRun(string path, Exception exception);
 
+    [LoggerMessage(46, LogLevel.Error, "Job {Path} is invalid, and does not run in this instance: {Reason}")]
+    internal partial void JobIsRejected(string path, string reason);
+
     [LoggerMessage(44, LogLevel.Warning, "Job {Path}: cannot record its removal, so it can become overdue. {Reason}")]
     internal partial void JobNotRemoved(string path, string reason);
 

@@ -12,6 +12,8 @@ public sealed class CronDialectTests
     [InlineData("crontab: 0 6 */10 * 0", "2026-01-11 06:00", "2026-02-01 06:00")]
     [InlineData("crontab: 0 6 * * fri-sun", "2026-01-02 06:00", "2026-01-03 06:00", "2026-01-04 06:00", "2026-01-09 06:00")]
     [InlineData("crontab: 0 6 * * */2", "06:00", "2026-01-03 06:00", "2026-01-04 06:00", "2026-01-06 06:00")]
+    [InlineData("cronos: 0 6 13 * 5", "2026-02-13 06:00", "2026-03-13 06:00")]
+    [InlineData("Cronos: TZ=Asia/Tokyo @daily", "15:00")]
     [InlineData("spring: 0 0 6 * * */2", "2026-01-02 06:00", "2026-01-04 06:00", "2026-01-05 06:00")]
     [InlineData("spring: 0 0 6 ? * 7-1", "2026-01-04 06:00", "2026-01-05 06:00", "2026-01-11 06:00")]
     [InlineData("spring: 0 0 6 13 * 5", "2026-02-13 06:00", "2026-03-13 06:00")]
@@ -69,6 +71,25 @@ public sealed class CronDialectTests
         Assert.Matches(warning ?? "^$", actual ?? "");
     }
 
+    [Theory]
+    [InlineData("0 3 1,15 * 1", true)]
+    [InlineData("0 0 9 ? * 2", true)]
+    [InlineData("0 15 10 ? * 6L", true)]
+    [InlineData("0 0 0 * * */2", true)]
+    [InlineData("0 0 12 * ? *", true)]
+    [InlineData("CRON_TZ=Asia/Tokyo 0 3 29 2 1", true)]
+    [InlineData("cronos: 0 3 1,15 * 1", false)]
+    [InlineData("0 9 * * ? *", false)]
+    [InlineData("0 0 9 ? * MON", false)]
+    [InlineData("0 0 9 * * 1-5", false)]
+    [InlineData("30 2 * * 1-5", false)]
+    public void Expression_needs_a_dialect_if_one_has_other_days(string cron, bool expected) =>
+        Assert.Equal(expected, CronSchedule.Parse(cron).NeedsDialect);
+
+    [Fact]
+    public void Missing_time_zone_is_not_taken_for_UTC() => Assert.Contains(
+        "Mars/Base", Assert.Throws<TimeZoneNotFoundException>(() => CronSchedule.FindTimeZone("Mars/Base")).Message);
+
     [Fact]
     public void Second_time_zone_is_rejected() => Assert.Contains(
         "another time zone",
@@ -106,7 +127,7 @@ public sealed class CronDialectTests
     [InlineData("Australia/Sydney")]
     public void Expression_without_a_dialect_keeps_the_ticks_of_Cronos(string id)
     {
-        var (random, zone) = (new Random(1), CronSchedule.FindTimeZone(id)!);
+        var (random, zone) = (new Random(1), CronSchedule.FindTimeZone(id));
         var changes = ChangesOf(zone);
         for (int i = 0; i < 300; i++)
         {
@@ -124,7 +145,7 @@ public sealed class CronDialectTests
     [Fact]
     public void Ticks_follow_the_clock_of_every_zone()
     {
-        var zones = TimeZoneInfo.GetSystemTimeZones().Append(CronSchedule.FindTimeZone("Europe/Dublin")!);
+        var zones = TimeZoneInfo.GetSystemTimeZones().Append(CronSchedule.FindTimeZone("Europe/Dublin"));
         foreach (var zone in zones)
         {
             foreach (var change in ChangesOf(zone).Append(At("00:00")))

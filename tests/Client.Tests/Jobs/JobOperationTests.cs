@@ -102,7 +102,7 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         var log = new RecordedLog();
-        var job = new DistributedJob(client, JobPath, CronSchedule.Parse("0 0 9 ? * 2"), Named("a") with { Logger = log });
+        var job = new DistributedJob(client, JobPath, CronSchedule.Parse("0 0 9 1 JAN/3 ?"), Named("a") with { Logger = log });
         await job.RunTickAsync(At("00:00"), static (_, _) => Task.CompletedTask);
         await job.RunTickAsync(At("00:00"), static (_, _) => Task.CompletedTask);
         Assert.Single(log.Warnings, static line => line.Contains("Quartz", StringComparison.Ordinal));

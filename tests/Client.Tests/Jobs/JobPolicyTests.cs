@@ -99,7 +99,7 @@ public sealed class JobPolicyTests(Servers servers) : JobTest(servers)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         Clock.Set($"{first} 00:00");
-        var schedule = CronSchedule.Parse("30 2 * * *", CronSchedule.FindTimeZone("Europe/Berlin")!);
+        var schedule = CronSchedule.Parse("30 2 * * *", CronSchedule.FindTimeZone("Europe/Berlin"));
         await using var running = await StartAsync(
             client, Named("a") with { MissedTicks = MissedTickPolicy.RunAll }, null, schedule);
         Clock.Set($"{last} 12:00");

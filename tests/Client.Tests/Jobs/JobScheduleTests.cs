@@ -9,7 +9,7 @@ namespace Coordination.Client.Tests.Jobs;
 /// <summary>The ticks of schedules, and the parsers of jobs and partitions.</summary>
 public sealed class JobScheduleTests
 {
-    private static readonly TimeZoneInfo s_berlin = CronSchedule.FindTimeZone("Europe/Berlin")!;
+    private static readonly TimeZoneInfo s_berlin = CronSchedule.FindTimeZone("Europe/Berlin");
 
     // In 2026, Berlin skips 02:00 to 03:00 on March 29 and repeats it on October 25, both at 01:00 UTC.
     [Theory]

@@ -84,7 +84,7 @@ public sealed class QuartzTests(Servers servers) : ClientTest(servers), IAsyncLi
     [Fact]
     public async Task Trigger_that_keeps_its_hour_fires_once_on_a_local_date()
     {
-        var zone = CronSchedule.FindTimeZone("Europe/Berlin")!;
+        var zone = CronSchedule.FindTimeZone("Europe/Berlin");
         // The first two are on different dates of UTC, and the last two on the same one.
         foreach (string start in new[] { "2020-03-28 23:30", "2020-03-29 12:00", "2020-03-29 22:30" })
         {

@@ -39,7 +39,8 @@ internal static class SessionEnder
         }
     }
 
-    private static async Task CloseAsync(TestNetwork network, ClientSession session)
+    /// <summary>Ends the session of a client whose network already rejects its connections.</summary>
+    public static async Task CloseAsync(TestNetwork network, ClientSession session)
     {
         await using var other = await RawZooKeeperClient.ConnectAsync(network.Server, new ConnectParameters
         {

@@ -255,7 +255,7 @@ public sealed class JobsTests(SharedServers servers)
         string jobs = $"{root}/jobs";
         await SetAsync("a-removed/cron", "@daily");
         await SetAsync("doubtful/cron", "@daily");
-        await SetAsync("doubtful/enabled", "false");
+        await SetAsync("doubtful/timeout", "5m");
         await SetAsync("json", """{ "cron": "@daily" }""");
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddCoordination(console.Client, $"{root}/conf");
@@ -264,7 +264,7 @@ public sealed class JobsTests(SharedServers servers)
         await host.StartAsync();
         await Wait.UntilAsync(async () => await console.Client.ExistsAsync($"{jobs}/a-removed") is { DataLength: > 0 });
         await console.Client.DeleteRecursiveAsync($"{root}/conf/a-removed");
-        await CheckAsync(0, "'enabled' is only a parameter", "json: it is one JSON document");
+        await CheckAsync(0, "'timeout' is only a parameter", "json: it is one JSON document");
 
         await SetAsync("typo/cron", "<daily>");
         await CheckAsync(4, "invalid entry typo: '<daily>' is not a cron expression");
@@ -275,7 +275,7 @@ public sealed class JobsTests(SharedServers servers)
         Assert.Equal(["typo", "doubtful", "json", "a-removed"], listed.Select(job => ((string)job!["path"]!)[(jobs.Length + 1)..]));
         await using var tab = await servers.OpenAsync(console);
         await tab.GoAsync($"/jobs{jobs}");
-        await tab.ShowsAsync("'enabled' is only a parameter");
+        await tab.ShowsAsync("'timeout' is only a parameter");
         await tab.GoAsync($"/job{jobs}/typo");
         await tab.ShowsAsync("'<daily>' is not a cron expression");
 

@@ -14,6 +14,8 @@ internal static partial class EntryValues
     /// <summary>The options by their keys.</summary>
     internal static Dictionary<string, Setter> Options { get; } = new(StringComparer.OrdinalIgnoreCase)
     {
+        [JobEntry.Enabled] = static (options, text, _) =>
+            Flag(text) is null ? throw new FormatException("it needs true or false") : options,
         ["DependsOn"] = static (options, text, _) => options with { DependsOn = [.. options.DependsOn, text] },
         ["Slots"] = static (options, text, _) => options with { Slots = text },
         ["InitialSlots"] = static (options, text, _) => options with { InitialSlots = Number(text) },
@@ -51,6 +53,9 @@ internal static partial class EntryValues
             return CronSchedule.Parse(plain);
         }
     }
+
+    /// <returns>Null if the text is neither true nor false.</returns>
+    internal static bool? Flag(string text) => bool.TryParse(Unquote(text), out bool flag) ? flag : null;
 
     internal static bool HasIntervalOfCapitalM(string schedule) => IntervalOfCapitalM().IsMatch(schedule);
 

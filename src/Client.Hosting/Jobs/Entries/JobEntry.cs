@@ -13,8 +13,9 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
 {
     internal const string Cron = "Cron";
     internal const string CronIsMissing = $"{Cron} is missing";
+    internal const string Enabled = "Enabled";
+    internal const string TimeZone = "TimeZone";
 
-    private const string TimeZone = "TimeZone";
     private const string DependsOn = nameof(DistributedJobOptions.DependsOn);
 
     // The job's znode shows the hash. A longer one would let its readers verify guesses of secret parameters.
@@ -51,6 +52,11 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
     /// <summary>Whether a JSON document is all that it has, so that it defines no job.</summary>
     internal bool IsOnlyDocument => IsDocument && _values.Count == 0 && Unreadable.Count == 0;
 
+    /// <summary>Whether its job must not run. The other values need not be valid, so that no mistake keeps the job
+    /// running.</summary>
+    internal bool IsDisabled => !Enabled.Equals(AmbiguousKey, StringComparison.OrdinalIgnoreCase) && Definition.Any(static pair =>
+        pair.Key.Equals(Enabled, StringComparison.OrdinalIgnoreCase) && EntryValues.Flag(pair.Text) == false);
+
     /// <summary>What probably has another effect than its author expects.</summary>
     internal IEnumerable<string> Warnings
     {
@@ -62,9 +68,7 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
                 yield return $"{TimeZone} is only a parameter: the zone in {Cron} decides about the ticks";
             if (CronText is { } cron && EntryValues.HasIntervalOfCapitalM(cron))
                 yield return $"M in {Cron} means minutes, and not months: write m, or a schedule such as @monthly";
-            var parameters = _values.Select(static pair => Head(pair.Key)).Distinct(StringComparer.OrdinalIgnoreCase)
-                .Where(static key => !Defines(key) && !Is(key, TimeZone));
-            foreach (string warning in parameters.Select(OptionLookalikes.WarningFor).OfType<string>())
+            foreach (string warning in Parameters.Select(OptionLookalikes.WarningFor).OfType<string>())
                 yield return warning;
         }
     }
@@ -73,6 +77,10 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
 
     private IEnumerable<(string Key, string Text)> Definition => _values.Where(static pair => Defines(pair.Key))
         .Select(static pair => (pair.Key, Text: EntryValues.Trim(pair.Value!))).Where(static pair => pair.Text is not "");
+
+    // TimeZone has its own rules.
+    private IEnumerable<string> Parameters => _values.Select(static pair => pair.Key).Concat(Unreadable).Select(Head)
+        .Distinct(StringComparer.OrdinalIgnoreCase).Where(static key => !Defines(key) && !Is(key, TimeZone));
 
     private string? CronText => Definition.FirstOrDefault(static pair => Is(pair.Key, Cron)).Text;
 
@@ -106,6 +114,8 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
         var schedule = EntryValues.Schedule(CronText ?? throw MissingCron());
         if (IgnoredTimeZone is { Length: > 0 } zone)
             throw new FormatException($"{TimeZone} moves no tick: begin {Cron} with CRON_TZ={SchedulingRules.Shorten(zone)}");
+        if (Parameters.Select(OptionLookalikes.ErrorFor).OfType<string>().FirstOrDefault() is { } lookalike)
+            throw new FormatException(lookalike);
         var options = Definition.Any(static pair => Is(pair.Key, DependsOn)) ? defaults with { DependsOn = [] } : defaults;
         var dates = new EntryDates(schedule, now);
         foreach (var (key, text) in Definition.Where(static pair => !Is(pair.Key, Cron)))

@@ -1,3 +1,5 @@
+using Coordination.Client.Recipes;
+
 namespace Coordination.Client.Hosting;
 
 /// <summary>Recognizes the parameters that their author has probably meant as options.</summary>
@@ -6,27 +8,41 @@ internal static class OptionLookalikes
     // A shorter name is one letter away from too many ordinary words.
     private const int MinLengthForTypos = 7;
 
+    private const string DependsOn = nameof(DistributedJobOptions.DependsOn);
+
     // The options of other schedulers, in lower case and without separators.
-    private static readonly (string[] Keys, string Advice)[] s_foreign =
+    private static readonly (string[] Keys, string Option)[] s_foreign =
     [
-        (["enabled", "enable", "isenabled", "disabled", "disable", "active", "paused", "suspend"],
-            "delete it, and use `coordination job pause` to stop the job"),
-        (["tz", "crontz", "timezone", "timezoneid"], $"delete it, and begin {JobEntry.Cron} with CRON_TZ= and the zone"),
-        (["retry", "maxretries", "retrycount", "maxattempts"], "the option is Retries"),
-        (["timeout"], "the option is TimeLimit"),
-        (["schedule", "cronexpression"], $"the option is {JobEntry.Cron}"),
-        (["dependencies", "depends"], "the option is DependsOn"),
-        (["startdate"], "the option is StartAt"),
-        (["enddate"], "the option is EndAt"),
+        (["isenabled", "disabled", "disable", "isdisabled", "active", "isactive", "paused", "ispaused", "suspend", "suspended"],
+            JobEntry.Enabled),
+        (["tz", "crontz", "timezone", "timezoneid"], JobEntry.TimeZone),
+        (["retry", "maxretries", "retrycount", "maxattempts"], "Retries"),
+        (["timeout"], "TimeLimit"),
+        (["schedule", "cronexpression"], JobEntry.Cron),
+        (["dependencies", "dependency", "depends"], DependsOn),
+        (["startdate"], "StartAt"),
+        (["enddate"], "EndAt"),
     ];
 
-    /// <returns>Null if the key looks like no option.</returns>
-    internal static string? WarningFor(string key)
+    /// <summary>Rejects a key without whose effect the job would run when it must not.</summary>
+    /// <returns>Null if the key looks like no such option.</returns>
+    internal static string? ErrorFor(string key) => OptionOf(key) switch
+    {
+        JobEntry.TimeZone => $"'{key}' moves no tick: delete it, and begin {JobEntry.Cron} with CRON_TZ= and the zone",
+        (JobEntry.Enabled or DependsOn) and var option => $"'{key}' has no effect on the job: the option is {option}",
+        _ => null,
+    };
+
+    /// <returns>Null if the key looks like no option, or has an error.</returns>
+    internal static string? WarningFor(string key) => ErrorFor(key) is null && OptionOf(key) is { } option
+        ? $"'{key}' is only a parameter for the work: the option is {option}"
+        : null;
+
+    private static string? OptionOf(string key)
     {
         string plain = string.Concat(key.Where(char.IsLetterOrDigit)).ToLowerInvariant();
-        string? option = EntryValues.Options.Keys.Append(JobEntry.Cron).FirstOrDefault(name => Resembles(plain, name));
-        string? advice = option is null ? Array.Find(s_foreign, one => one.Keys.Contains(plain)).Advice : $"the option is {option}";
-        return advice is null ? null : $"'{key}' is only a parameter for the work: {advice}";
+        return EntryValues.Options.Keys.Append(JobEntry.Cron).FirstOrDefault(name => Resembles(plain, name))
+            ?? Array.Find(s_foreign, one => one.Keys.Contains(plain)).Option;
     }
 
     // One letter is missing, added or wrong, or two neighbours are swapped.

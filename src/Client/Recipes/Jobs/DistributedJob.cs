@@ -13,6 +13,7 @@ public sealed class DistributedJob
     private const string SlotsRoot = "/job-slots";
 
     private int _hasWarned;
+    private volatile bool _isScheduleAccepted;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -103,6 +104,7 @@ public sealed class DistributedJob
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    /// <exception cref="FormatException">The job does not have this schedule yet, and its expression needs a dialect.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     public Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken) =>
         RunAsync(work, CancellationToken.None, cancellationToken);
@@ -114,18 +116,25 @@ public sealed class DistributedJob
     /// <exception cref="OperationCanceledException">The call was stopped or cancelled.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    /// <exception cref="FormatException">The job does not have this schedule yet, and its expression needs a dialect.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
-    public async Task RunAsync(
-        Func<JobTick, CancellationToken, Task> work, CancellationToken stoppingToken, CancellationToken cancellationToken)
+    public Task RunAsync(
+        Func<JobTick, CancellationToken, Task> work, CancellationToken stoppingToken, CancellationToken cancellationToken) =>
+        RunUntilReplacedAsync(work, Replaced, stoppingToken, cancellationToken);
+
+    /// <summary>Competes for all ticks. The first token has the effect of <see cref="Replaced"/>, and must include it.</summary>
+    internal async Task RunUntilReplacedAsync(
+        Func<JobTick, CancellationToken, Task> work, CancellationToken replaced, CancellationToken stoppingToken,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
         BackgroundRequests.Begin();
-        WarnIfAmbiguous();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, cancellationToken, replaced);
+        await CheckScheduleAsync(either.Token).ConfigureAwait(false);
         if (Schedule.Next(Time.GetUtcNow()) is null)
             Log.ScheduleHasEnded(Path);
         using var claimer = new TickClaimer(this, request: null);
         using var aborted = new CancellationTokenSource();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, cancellationToken, Replaced);
         var runs = new List<Task>();
         try
         {
@@ -183,11 +192,11 @@ public sealed class DistributedJob
     /// <exception cref="OperationCanceledException">The call was cancelled, or the claim was lost.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    /// <exception cref="FormatException">The job does not have this schedule yet, and its expression needs a dialect.</exception>
     public async Task<bool> RunTickAsync(
         DateTimeOffset time, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        WarnIfAmbiguous();
         var tick = Unbounded.Latest(time)
             ?? throw new ArgumentOutOfRangeException(nameof(time), time, $"the schedule '{Schedule}' has no tick up to this time");
         return !(tick < Options.StartAt || tick > Options.EndAt)
@@ -201,6 +210,7 @@ public sealed class DistributedJob
     /// <exception cref="OperationCanceledException">The call or the run was cancelled, or the claim was lost.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    /// <exception cref="FormatException">The job does not have this schedule yet, and its expression needs a dialect.</exception>
     public async Task RunNowAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -218,6 +228,7 @@ public sealed class DistributedJob
         TickRequest request, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         BackgroundRequests.Begin();
+        await CheckScheduleAsync(cancellationToken).ConfigureAwait(false);
         using var claimer = new TickClaimer(this, request);
         TickRun? run = null;
         Exception? failure = null;
@@ -239,8 +250,32 @@ public sealed class DistributedJob
     internal async Task<bool> IsClockAheadAsync(CancellationToken cancellationToken) =>
         Time is ServerClock clock && await clock.IsAheadAsync(this, cancellationToken).ConfigureAwait(false);
 
-    private void WarnIfAmbiguous()
+    /// <summary>Why the job must not get this schedule; null if it may. A job keeps an ambiguous schedule that it has stored,
+    /// because its users rely on those ticks.</summary>
+    internal string? FindScheduleError(JobState? stored)
     {
+        bool isStored = stored is not null
+            && (stored.Schedule == Schedule.ToString() || JobRemoval.IsUndoneBy(this, stored, Time.GetUtcNow()));
+        return Unbounded.NeedsDialect && !isStored ? Schedule.Warning : null;
+    }
+
+    /// <inheritdoc cref="FindScheduleError"/>
+    internal async Task<string?> FindScheduleErrorAsync(CancellationToken cancellationToken)
+    {
+        if (_isScheduleAccepted || !Unbounded.NeedsDialect)
+            return null;
+        var znode = await Attempts.PersistAsync(Client, ReadAsync, cancellationToken).ConfigureAwait(false);
+        string? error = FindScheduleError(JobState.TryParse(znode.GetValueOrDefault().Data.Span));
+        _isScheduleAccepted = error is null;
+        return error;
+
+        Task<Znode?> ReadAsync() => OptionalRead.DataAsync(Client, Path, cancellationToken).AsTask();
+    }
+
+    private async Task CheckScheduleAsync(CancellationToken cancellationToken)
+    {
+        if (await FindScheduleErrorAsync(cancellationToken).ConfigureAwait(false) is { } error)
+            throw new FormatException(error);
         if (Schedule.Warning is { } warning && Interlocked.Exchange(ref _hasWarned, 1) == 0)
             Log.ScheduleIsAmbiguous(Path, warning);
     }

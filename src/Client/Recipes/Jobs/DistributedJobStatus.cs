@@ -107,8 +107,8 @@ public sealed class DistributedJobStatus
     /// <summary>Whether the latest tick that has run has not succeeded. It is false for a removed job.</summary>
     public bool HasFailed { get; }
 
-    /// <summary>Why running instances reject the job's entry in their configuration. Each text begins with the entry's key. The
-    /// <see cref="Schedule"/> is empty if the entry was never valid.</summary>
+    /// <summary>Why running instances reject the job's entry in their configuration, or the job itself. Each text begins with
+    /// the entry's key, or with the job's class. The <see cref="Schedule"/> is empty if the entry was never valid.</summary>
     public IReadOnlyList<string> EntryErrors =>
         [.. _problems.Where(static one => one.Error is not null).Select(static one => $"{one.Entry}: {one.Error}").Distinct()];
 

@@ -22,6 +22,9 @@ public abstract class JobSchedule
     /// <summary>The IANA name of the time zone to which the dates in an operator's commands refer; null for UTC.</summary>
     public virtual string? TimeZoneId => null;
 
+    /// <summary>Whether the <see cref="Warning"/> is an error for a job that has not stored this schedule.</summary>
+    internal virtual bool NeedsDialect => false;
+
     /// <summary>Creates a schedule with a tick at each multiple of an interval since 1970 in UTC.</summary>
     /// <param name="interval">From a millisecond to 100 years.</param>
     /// <exception cref="ArgumentOutOfRangeException">The interval is too short or too long.</exception>

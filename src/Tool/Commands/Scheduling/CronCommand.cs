@@ -54,6 +54,10 @@ internal sealed class CronCommand
         {
             await job.RunAsync((tick, _) => RunOrStopAsync(tick), stopping.Token);
         }
+        catch (FormatException exception)
+        {
+            throw new ToolException(ExitCode.Usage, exception.Message);
+        }
         catch (InvalidDataException exception)
         {
             throw new ToolException(ExitCode.ConditionFailed, exception.Message);

@@ -9,7 +9,7 @@ internal sealed class ScheduleArguments
     public Argument<string> Expression { get; } = new("EXPRESSION")
     {
         Description = "a cron expression in quotes: 5 fields, 6 with the second first, or a macro such as @daily. "
-            + "It can begin with its dialect: crontab:, quartz:, spring: or eventbridge:",
+            + "It can begin with its dialect: cronos:, crontab:, quartz:, spring: or eventbridge:",
     };
 
     public Option<string> TimeZone { get; } = new("--time-zone")
@@ -21,14 +21,12 @@ internal sealed class ScheduleArguments
     /// <exception cref="ToolException">The expression or the zone is invalid.</exception>
     public CronSchedule Read(ParseResult arguments)
     {
-        TimeZoneInfo? zone = null;
-        if (arguments.GetValue(TimeZone) is { } id && (zone = CronSchedule.FindTimeZone(id)) is null)
-            throw new ToolException(ExitCode.Usage, $"this machine has no time zone '{id}'; names look like Europe/Berlin");
         try
         {
+            var zone = arguments.GetValue(TimeZone) is { } id ? CronSchedule.FindTimeZone(id) : null;
             return CronSchedule.Parse(arguments.GetValue(Expression)!, zone);
         }
-        catch (FormatException exception)
+        catch (Exception exception) when (exception is FormatException or TimeZoneNotFoundException)
         {
             throw new ToolException(ExitCode.Usage, exception.Message);
         }

@@ -33,7 +33,7 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
             // end
             // example: joboptions
             builder.Services.AddRecurringJob<DailyClean>(
-                "berlin-clean", CronSchedule.Parse("30 2 * * MON-FRI", CronSchedule.FindTimeZone("Europe/Berlin")!),
+                "berlin-clean", CronSchedule.Parse("30 2 * * MON-FRI", CronSchedule.FindTimeZone("Europe/Berlin")),
                 new DistributedJobOptions { MissedTicks = MissedTickPolicy.RunAll, Overlap = OverlapPolicy.Skip });
             // end
             await RunAsync(builder, async () =>

@@ -110,9 +110,8 @@ public sealed class JobEntryTests
     }
 
     [Theory]
-    [InlineData("enabled=false", "coordination job pause")]
-    [InlineData("tz=Asia/Tokyo", "CRON_TZ=")]
-    [InlineData("time_zone=Asia/Tokyo", "CRON_TZ=")]
+    [InlineData("startDate=2030-01-31", "the option is StartAt")]
+    [InlineData("enabled=true", null)]
     [InlineData("timeZone=Europe/Berlin", "the zone in Cron decides")]
     [InlineData("={ \"cron\": \"@daily\" }", "one JSON document")]
     [InlineData("table=orders", null)]
@@ -130,6 +129,27 @@ public sealed class JobEntryTests
     }
 
     [Theory]
+    [InlineData("Disabled=true", "the option is Enabled")]
+    [InlineData("paused=", "the option is Enabled")]
+    [InlineData("is_enabled=false", "the option is Enabled")]
+    [InlineData("enable=false", "the option is Enabled")]
+    [InlineData("enabeld=false", "the option is Enabled")]
+    [InlineData("active=false", "the option is Enabled")]
+    [InlineData("enabled=off", "true or false")]
+    [InlineData("enabled:value=false", "takes one value")]
+    [InlineData("Dependencies:0=extract", "the option is DependsOn")]
+    [InlineData("depends_on=extract", "the option is DependsOn")]
+    [InlineData("dependOn=extract", "the option is DependsOn")]
+    [InlineData("tz=Asia/Tokyo", "CRON_TZ=")]
+    [InlineData("time_zone=Asia/Tokyo", "CRON_TZ=")]
+    public void Key_that_should_keep_the_job_from_running_is_an_error(string pair, string advice)
+    {
+        Assert.Contains(advice, Assert.Throws<FormatException>(() => Parse("cron=@daily", pair)).Message);
+        Assert.Empty(EntryOf("cron=@daily", pair).Warnings);
+        Assert.False(EntryOf("cron=@daily", pair).IsDisabled);
+    }
+
+    [Theory]
     [InlineData("retry", "3")]
     [InlineData("retires", "3")]
     [InlineData("retry_delay", "5m")]
@@ -138,7 +158,6 @@ public sealed class JobEntryTests
     [InlineData("missedTick", "Skip")]
     [InlineData("startDate", "2030-01-31")]
     [InlineData("endDate", "2030-01-31")]
-    [InlineData("dependencies", "extract")]
     public void Option_that_a_warning_names_takes_the_value(string key, string value)
     {
         string option = Assert.Single(EntryOf(Tokyo, $"{key}={value}").Warnings).Split(' ')[^1];
@@ -153,7 +172,7 @@ public sealed class JobEntryTests
     [InlineData("cron=@daily|timeZone=Asia/Tokyo", "begin Cron with (.+)", "cron=$1 @daily|timeZone=Asia/Tokyo", "15:00")]
     [InlineData("cron=@daily|timeZone=Tokyo Standard Time", "with (.+)", "cron=$1 @daily|timeZone=Tokyo Standard Time", "15:00")]
     [InlineData("cron=@daily|tz=Asia/Tokyo", @"delete it, and begin Cron with (\S+)", "cron=$1Asia/Tokyo @daily", "15:00")]
-    [InlineData("cron=@hourly|enabled=false", "delete it, and use `coordination job pause`", "cron=@hourly", "01:00")]
+    [InlineData("cron=@hourly|active=true", @"the option is (\w+)", "cron=@hourly|$1=true", "01:00")]
     [InlineData("cron=@every 1M", @"write (\w),", "cron=@every 1$1", "00:01")]
     [InlineData("cron=@every 1M", @"a schedule such as (\S+)", "cron=$1", "2026-02-01")]
     [InlineData("cron=@every hour", @"such as (\S+)", "cron=@every $1", "00:01:30")]
@@ -164,6 +183,7 @@ public sealed class JobEntryTests
     [InlineData("cron=@hourly|retries:0=1", @"(\w+) takes one value", "cron=@hourly|$1=1", "01:00")]
     [InlineData("cron=0 0 9 ? * 2", "before it: .*'(quartz:)'", "cron=$1 0 0 9 ? * 2", "2026-01-05 09:00")]
     [InlineData("cron=0 0 9 ? * 2", "before it: .*'(spring:)'", "cron=$1 0 0 9 ? * 2", "2026-01-06 09:00")]
+    [InlineData("cron=0 0 9 ? * 2", @"'(\S+)' keeps the first", "cron=$1 0 0 9 ? * 2", "2026-01-06 09:00")]
     [InlineData("cron=15 10 1-7 * 0", "before it: '(crontab:)'", "cron=$1 15 10 1-7 * 0", "10:15")]
     [InlineData("cron=0 9 * * ? *", @"put '(\S+)' before it", "cron=$1 0 9 * * ? *", "09:00")]
     [InlineData("cron=0 9 */2 * 1", @"Put '(\S+)' before it", "cron=$1 0 9 */2 * 1", "2026-01-05 09:00")]
