@@ -19,9 +19,25 @@ internal static class SchedulingText
         return null;
     }
 
+    /// <summary>Gives units to an interval such as "every 1.00:00:00". Instances compare the stored text, so that stays.</summary>
+    public static string Schedule(string description)
+    {
+        if (description.Split(' ') is not ["every", var text]
+            || !TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span))
+        {
+            return description;
+        }
+        (int Count, string Unit)[] parts =
+        [
+            (span.Days, span.Days == 1 ? "day" : "days"), (span.Hours, "h"), (span.Minutes, "min"), (span.Seconds, "s"),
+            (span.Milliseconds, "ms"),
+        ];
+        return "every" + string.Concat(parts.Where(static part => part.Count > 0).Select(static one => $" {one.Count} {one.Unit}"));
+    }
+
     private static IEnumerable<string> Describe(JobState job) =>
     [
-        $"Schedule: {job.Schedule}",
+        $"Schedule: {Schedule(job.Schedule)}",
         .. job.Last is null ? [] : Describe("Last tick", job.Last),
         .. job.Running.Select(static running =>
             $"Running: tick {Time(running.Tick)}, by {running.Owner} since {Time(running.Started)}, attempt {running.Attempt}"),

@@ -58,7 +58,7 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
     /// <exception cref="InvalidOperationException">The command is not possible.</exception>
     public async Task<JobCommandResult> SendAsync(ICoordinationClient client, string path, CancellationToken cancellationToken)
     {
-        var job = new DistributedJobController(client, path) { ReadSchedule = ReadSchedule };
+        var job = new DistributedJobController(client, path) { ReadSchedule = ReadSchedule, IsForPerson = true };
         if (HasRange)
             return await SendRangeAsync(job, cancellationToken);
         DateTimeOffset? tick = Tick == "" ? null : TickTime;

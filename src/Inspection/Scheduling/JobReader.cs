@@ -31,7 +31,7 @@ internal static class JobReader
     public static bool IsPart(TreeZnode znode) => znode.Name is JobZnodes.ControlName or JobZnodes.RecordName;
 
     /// <summary>Whether a name is that of a job's result. Most znodes of a job are results, which no search needs.</summary>
-    public static bool IsResult(string name) => ResultName.TryParse(name) is not null;
+    public static bool IsResult(string name) => ResultName.IsResult(name);
 
     /// <summary>Whether a znode can be the report of an instance about a job's entry.</summary>
     public static bool IsProblem(TreeZnode znode) => EntryProblem.IsName(znode.Name) && znode.Stat is { EphemeralOwner: not 0 };

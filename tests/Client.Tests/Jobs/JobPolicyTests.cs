@@ -182,7 +182,27 @@ public sealed class JobPolicyTests(Servers servers) : JobTest(servers)
         }
         var results = await ExpectAsync(client, "03:00 Failed", "04:00 Failed");
         Assert.StartsWith(message[..499], results[1].Message, StringComparison.Ordinal);
-        Assert.Equal((4, 4, 3), (Started.Count, log.Warnings.Count, (await client.GetChildrenAsync(JobPath)).Names.Count));
+        // The record, two results, and their copies.
+        Assert.Equal((4, 4, 5), (Started.Count, log.Warnings.Count, (await client.GetChildrenAsync(JobPath)).Names.Count));
+    }
+
+    [Fact]
+    public async Task Ten_failures_outlast_any_number_of_successes()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var job = new DistributedJob(client, JobPath, Hourly, new() { TimeProvider = Clock });
+        var first = At("00:00").AddDays(-3);
+        for (int hour = 0; hour < 12; hour++)
+        {
+            await Assert.ThrowsAsync<IOException>(
+                () => job.RunTickAsync(first.AddHours(hour), static (_, _) => throw new IOException()));
+        }
+        for (int hour = 12; hour < 40; hour++)
+            await job.RunTickAsync(first.AddHours(hour), static (_, _) => Task.CompletedTask);
+
+        var hours = (await job.GetResultsAsync()).Select(result => (result.Tick - first).TotalHours);
+
+        Assert.Equal([.. Enumerable.Range(2, 10), .. Enumerable.Range(30, 10)], hours.Select(static hour => (int)hour));
     }
 
     [Fact]

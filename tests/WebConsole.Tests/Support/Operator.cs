@@ -37,15 +37,20 @@ public sealed class Operator(ConsoleUnderTest console, Tab? tab) : IAsyncDisposa
         : SendAsync("Rename", source, target, acceptsLoss);
 
     /// <summary>Reverses the latest change of one kind.</summary>
-    public async Task<Outcome> RestoreAsync(string path, string operation = "delete")
+    /// <param name="path">The znode.</param>
+    /// <param name="operation">The kind of the change.</param>
+    /// <param name="consents">Whether the user accepts the risks.</param>
+    /// <param name="top">The subtree for the tool, which restores no parents by itself; null for the znode.</param>
+    public async Task<Outcome> RestoreAsync(string path, string operation = "delete", bool consents = false, string? top = null)
     {
         using var api = console.Api("super");
         var changes = (await api.GetAsync($"history{path}?operation={operation}")).Expect(200).Json["changes"]!;
+        string[] force = consents ? ["--force"] : [];
         if (tab is null)
-            return await RunAsync("undo", path, "--before", (string)changes[0]!["zxid"]!, "--yes");
+            return await RunAsync(["undo", top ?? path, "--before", (string)changes[0]!["zxid"]!, "--yes", .. force]);
         await tab.GoAsync($"/history{path}?only=true&operation={operation}");
         await tab.FollowAsync("Restore previous value");
-        return await ConfirmAsync("Restore", accepts: false);
+        return await ConfirmAsync("Restore", consents);
     }
 
     public async Task<Outcome> SearchAsync(string path, string text)
@@ -66,6 +71,28 @@ public sealed class Operator(ConsoleUnderTest console, Tab? tab) : IAsyncDisposa
             return await RunAsync("job", "mark", job, TextOf(from), TextOf(until.AddMilliseconds(-1)));
         await tab.GoAsync($"/job{job}?from={TextOf(from)}&until={TextOf(until)}");
         return await ConfirmAsync("Mark as succeeded", accepts: false);
+    }
+
+    /// <summary>Runs the only tick of a job again.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="tick">The tick.</param>
+    /// <param name="meanwhile">Runs after the user has seen the job.</param>
+    public async Task<Outcome> RerunAsync(string job, DateTimeOffset tick, Func<Task>? meanwhile = null)
+    {
+        if (tab is not null)
+            await tab.GoAsync($"/job{job}");
+        await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        return await (tab is null ? RunAsync("job", "rerun", job, TextOf(tick)) : ConfirmAsync("Run again", accepts: false));
+    }
+
+    public async Task<Outcome> FillAsync(string job, string from, string to)
+    {
+        if (tab is null)
+            return await RunAsync("job", "fill", job, from, to);
+        await tab.GoAsync($"/job{job}");
+        await tab.Field("From").FillAsync(from);
+        await tab.Field("To").FillAsync(to);
+        return await ConfirmAsync("Fill", accepts: false);
     }
 
     public async Task<Outcome> RerunWithDependentsAsync(string job, DateTimeOffset tick)

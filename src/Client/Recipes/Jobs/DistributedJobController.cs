@@ -33,6 +33,10 @@ public sealed class DistributedJobController
     /// <summary>Reads the description of a schedule. This assembly knows only intervals.</summary>
     internal Func<string, JobSchedule?> ReadSchedule { get; init; } = JobSchedule.Every(JobSchedule.Precision).Read;
 
+    /// <summary>Whether a rerun of a requested tick and a fill without a tick are rejected, so that a person learns of them. A
+    /// program can repeat a rerun after a lost connection, and can fill ranges without knowing the ticks.</summary>
+    internal bool IsForPerson { get; init; }
+
     internal string Path => _path;
 
     private DateTimeOffset Now => JobSchedule.Truncate(_client.TimeProvider.GetUtcNow());
@@ -41,7 +45,7 @@ public sealed class DistributedJobController
     public async Task<DistributedJobStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         JobEvaluator.StatusOf(_path, await ReadWithProblemsAsync(_path, cancellationToken).ConfigureAwait(false), Now);
 
-    /// <summary>Reads the kept results in the order of their ticks.</summary>
+    /// <summary>Reads the kept results and the latest failures, in the order of their ticks.</summary>
     public async Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default)
     {
         await ReadWithProblemsAsync(_path, cancellationToken).ConfigureAwait(false);
@@ -66,9 +70,10 @@ public sealed class DistributedJobController
         return now;
     }
 
-    /// <summary>Requests another run of a tick that has ended. A whole second stands for the only such tick in it.</summary>
+    /// <summary>Requests another run of a tick that has ended, and is not running again. A whole second stands for the only such
+    /// tick in it.</summary>
     public Task RunAgainAsync(DateTimeOffset tick, CancellationToken cancellationToken = default) => ChangeWithResultsAsync(
-        "rerun", Invariant($"{tick:O}"), [_path], jobs => [jobs[0].Request(jobs[0].RerunOf(tick))], cancellationToken);
+        "rerun", Invariant($"{tick:O}"), [_path], jobs => [jobs[0].Request(jobs[0].RerunOf(tick, IsForPerson))], cancellationToken);
 
     /// <summary>Requests another run of a tick, and of all past ticks that depend on it, directly or not. One transaction changes
     /// all jobs, so the client needs the permissions for each.</summary>
@@ -92,7 +97,7 @@ public sealed class DistributedJobController
         // A job without a request changes, too. That rejects a claim for which an instance has already seen the earlier success.
         IEnumerable<JobChange> Plan(IReadOnlyList<OperatorCommands> jobs)
         {
-            requests = new DependentRuns(jobs, dependents, ReadSchedule).Plan(jobs[0].RerunOf(tick));
+            requests = new DependentRuns(jobs, dependents, ReadSchedule).Plan(jobs[0].RerunOf(tick, IsForPerson));
             return jobs.Select(job => job.Request(requests[job.Path]));
         }
     }
@@ -133,7 +138,7 @@ public sealed class DistributedJobController
 
         JobChange Fill(OperatorCommands job)
         {
-            var range = job.RangeOf(from, to);
+            var range = job.RangeOf(from, to, IsForPerson ? ReadSchedule(job.Job.State!.Schedule) : null);
             last = range.Last;
             return job.Request(range);
         }

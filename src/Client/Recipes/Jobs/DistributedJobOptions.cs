@@ -90,7 +90,7 @@ public sealed record DistributedJobOptions
     public int InitialSlots { get; init => field = SchedulingRules.CheckRange(value, 0, int.MaxValue, nameof(InitialSlots)); } = 1;
 
     /// <summary>How many results of the schedule remain as znodes, from 1 to 10,000; 10 by default. As many results of other runs
-    /// remain, but at least 1,000.</summary>
+    /// remain, but at least 1,000. As many of the latest failures outlast later results, but at most 10.</summary>
     public int KeptResults { get; init => field = SchedulingRules.CheckRange(value, 1, 10_000, nameof(KeptResults)); } = 10;
 
     /// <summary>Receives failed, lost and skipped ticks; null for the client's log.</summary>

@@ -51,6 +51,8 @@ public sealed record JobResult
 
     /// <summary>Whether an operator has recorded the success. It can then cover many ticks, and begin between two.</summary>
     internal bool IsMark => Outcome == JobOutcome.Succeeded && Attempts == 0;
+
+    internal bool IsFailure => Outcome is JobOutcome.Failed or JobOutcome.Abandoned;
 }
 
 /// <summary>How a tick ended.</summary>

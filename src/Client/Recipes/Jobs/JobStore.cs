@@ -9,6 +9,8 @@ internal sealed class JobStore(DistributedJob job)
     // An operator reads the results after a fill.
     private const int MinKeptRuns = 1000;
 
+    private const int MaxKeptFailures = 10;
+
     // Keeps the transaction small after the number of kept results was reduced.
     private const int MaxDeletions = 100;
 
@@ -53,6 +55,11 @@ internal sealed class JobStore(DistributedJob job)
             .SelectMany(kind => kind.SkipLast(Math.Max(job.Options.KeptResults, kind.Key ? 0 : MinKeptRuns)));
         foreach (var name in surplus.Take(MaxDeletions))
             transaction.Delete($"{job.Path}/{name}");
+        var failures = ResultName.SortFailures(snapshot.Children!)
+            .Union(change.Results.Where(static one => one.IsFailure).Select(static one => new ResultName(one.Tick, one.Run)))
+            .OrderBy(static name => (name.Tick, name.Run));
+        foreach (var name in failures.SkipLast(Math.Min(job.Options.KeptResults, MaxKeptFailures)).Take(MaxDeletions))
+            transaction.Delete($"{job.Path}/{name.FailureName}");
         return (transaction, change);
     }
 

@@ -9,7 +9,15 @@ internal readonly record struct ResultName(DateTimeOffset Tick, long Run)
 {
     private const string Scheduled = "result-";
     private const string Requested = "run-";
+    private const string FailurePrefix = "failure-";
     private const string TickFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+
+    /// <summary>The name of the copy of a failed result, which outlasts the result. Commands and instances of all versions expect
+    /// no gaps between the kept results, so they must not take the copy for one.</summary>
+    internal string FailureName => FailurePrefix + ToString();
+
+    /// <summary>Whether a name is that of a result, or of the copy of one.</summary>
+    internal static bool IsResult(string name) => (TryParse(name) ?? TryParseFailure(name)) is not null;
 
     internal static ResultName? TryParse(string name)
     {
@@ -26,8 +34,15 @@ internal readonly record struct ResultName(DateTimeOffset Tick, long Run)
     internal static List<ResultName> Sort(IEnumerable<string> children) =>
         [.. children.Select(TryParse).OfType<ResultName>().OrderBy(static name => (name.Tick, name.Run))];
 
+    /// <summary>The same for the copies of failed results.</summary>
+    internal static List<ResultName> SortFailures(IEnumerable<string> children) =>
+        [.. children.Select(TryParseFailure).OfType<ResultName>().OrderBy(static name => (name.Tick, name.Run))];
+
     public override string ToString() => (Run == 0 ? Scheduled : FormattableString.Invariant($"{Requested}{Run:D10}-"))
         + Tick.UtcDateTime.ToString(TickFormat, CultureInfo.InvariantCulture);
+
+    private static ResultName? TryParseFailure(string name) =>
+        name.StartsWith(FailurePrefix, StringComparison.Ordinal) ? TryParse(name[FailurePrefix.Length..]) : null;
 }
 
 /// <summary>Reads the znodes of a job: its state, and below it the control, the record, the claims and the results.</summary>
@@ -110,10 +125,12 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         Replace(RecordName, change.Record.ToBytes(), snapshot.HasRecord);
         foreach (var result in change.Results)
         {
-            string name = new ResultName(result.Tick, result.Run).ToString();
+            var name = new ResultName(result.Tick, result.Run);
             byte[] data = JsonSerializer.SerializeToUtf8Bytes(result, SchedulingJson.Default.JobResult);
             // The result exists only if an operator has reset the state.
-            Replace(name, data, snapshot.Children?.Contains(name) == true);
+            Replace($"{name}", data, snapshot.Children?.Contains($"{name}") == true);
+            if (result.IsFailure)
+                Replace(name.FailureName, data, snapshot.Children?.Contains(name.FailureName) == true);
         }
 
         void Replace(string name, byte[] data, bool exists)
@@ -126,9 +143,12 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
 
     internal async Task<IReadOnlyList<JobResult>> ReadResultsAsync(CancellationToken cancellationToken)
     {
-        var names = ResultName.Sort(await OptionalRead.ChildrenAsync(client, path, cancellationToken).ConfigureAwait(false));
+        var children = await OptionalRead.ChildrenAsync(client, path, cancellationToken).ConfigureAwait(false);
+        var kept = ResultName.Sort(children);
+        var names = ResultName.SortFailures(children).Except(kept).Select(static name => name.FailureName)
+            .Concat(kept.Select(static name => name.ToString()));
         var results = await Task.WhenAll(names.Select(name => ReadResultAsync(name, cancellationToken))).ConfigureAwait(false);
-        return [.. results.OfType<JobResult>()];
+        return [.. results.OfType<JobResult>().OrderBy(static result => (result.Tick, result.Run))];
     }
 
     /// <summary>Reads what running instances report about the job's entry in their configuration.</summary>
@@ -140,7 +160,10 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         return [.. (await Task.WhenAll(reads).ConfigureAwait(false)).OfType<EntryProblem>()];
     }
 
-    internal async Task<JobResult?> ReadResultAsync(ResultName name, CancellationToken cancellationToken) =>
+    internal Task<JobResult?> ReadResultAsync(ResultName name, CancellationToken cancellationToken) =>
+        ReadResultAsync(name.ToString(), cancellationToken);
+
+    private async Task<JobResult?> ReadResultAsync(string name, CancellationToken cancellationToken) =>
         await OptionalRead.DataAsync(client, $"{path}/{name}", cancellationToken).ConfigureAwait(false) is { } znode
             ? SchedulingJson.TryParse(znode.Data.Span, SchedulingJson.Default.JobResult)
             : null;

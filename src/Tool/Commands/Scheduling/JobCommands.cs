@@ -146,7 +146,7 @@ internal static class JobCommands
     private static Command CreateResults()
     {
         var path = CreatePath();
-        var command = new Command("results", "List the kept results of a job, oldest tick first.") { path };
+        var command = new Command("results", "List the kept results and failures of a job, oldest tick first.") { path };
         CommandScope.SetAction(command, async scope =>
         {
             var job = new DistributedJobController(await scope.ConnectAsync(isReadOnly: true), scope.Arguments.GetValue(path)!);

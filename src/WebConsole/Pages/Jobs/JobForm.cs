@@ -32,11 +32,13 @@ internal static class JobForm
         (_, { Runs: [var (path, first, last), ..] runs }) =>
             (first == last ? $"A run of {Display.Utc(first)} is" : $"The runs from {Display.Utc(first)} to {Display.Utc(last)} are")
             + " requested"
-            + (action == "rerun-dependents" ? $", and runs of {CountOthers(runs.Select(static run => run.Path), path)}." : ".")
+            + (action == "rerun-dependents" ? DescribeDependents(runs.Select(static run => run.Path), path) : ".")
             + (result.FailedTick is { } failed ? $" It does not replace the failed tick of {Display.Utc(failed)}." : ""),
         _ => "The cancellation is requested.",
     };
 
-    private static string CountOthers(IEnumerable<string> jobs, string own) =>
-        Display.Count(jobs.Except([own]).Count(), "dependent job", "dependent jobs");
+    private static string DescribeDependents(IEnumerable<string> jobs, string own) =>
+        jobs.Except([own]).Count() is > 0 and var count
+            ? $", and runs of {Display.Count(count, "dependent job", "dependent jobs")}."
+            : ". No tick of another job depends on it.";
 }

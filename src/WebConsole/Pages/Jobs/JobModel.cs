@@ -12,7 +12,9 @@ public sealed record JobModel(Job Job, IReadOnlyList<JobEnd> Results, JobGrid Gr
     {
         var (status, results) = await JobOperations.ReadStatusAsync(request);
         var cell = request.Query("from") == "" ? null : JobCell.Of(status, results, TimeOf("from"), TimeOf("until"));
-        var grid = JobGrid.Of(request, [(status, results.Select(static one => new ResultName(one.Tick, one.Run)).ToList())]);
+        // The results include old failures, but the grid expects no gaps between them.
+        var children = await OptionalRead.ChildrenAsync(await request.GetClientAsync(), request.Path, request.Token);
+        var grid = JobGrid.Of(request, [(status, ResultName.Sort(children))]);
         var workflow = await JobWorkflow.ReadAsync(request, status);
         return new JobModel(Job.Of(status), [.. results.Select(JobEnd.Of)], grid, cell, workflow);
 
@@ -41,8 +43,10 @@ public sealed record JobCell(DateTimeOffset From, DateTimeOffset Until, IReadOnl
         var spans = JobSpan.Of(job, DateTimeOffset.UtcNow).SelectMany(span => span.HasEnded ? Divide(span, results) : [span])
             .Where(span => span.Overlaps(from, until)).DefaultIfEmpty(new JobSpan(from, until, "unknown") { HasEnded = true })
             .Select(span => span.HasEnded ? WithCommands(span, from, until) : span);
-        return new JobCell(from, until, [.. spans.OrderBy(static span => (span.State == "succeeded", span.From))]);
+        return new JobCell(from, until, [.. spans.OrderBy(static span => (RankOf(span), span.From))]);
     }
+
+    private static int RankOf(JobSpan span) => Array.FindIndex(JobGrid.States, state => state.Name == span.State);
 
     // The record merges equal ticks. The kept results show where each one begins.
     private static IEnumerable<JobSpan> Divide(JobSpan span, IReadOnlyList<JobResult> results)

@@ -25,7 +25,7 @@ internal static class DependentSearch
             var read = await Task.WhenAll(batch.Select(path => ReadAsync(client, path, cancellationToken))).ConfigureAwait(false);
             foreach (var (path, (children, policy)) in batch.Zip(read))
             {
-                paths.AddRange(children.Where(static name => ResultName.TryParse(name) is null).Select(name => Child(path, name)));
+                paths.AddRange(children.Where(static name => !ResultName.IsResult(name)).Select(name => Child(path, name)));
                 if (policy is not null)
                     jobs.Add((path, policy));
             }

@@ -37,18 +37,27 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
 
     internal JobChange Request(params IEnumerable<RunRequest> requests) => Change(requests.Aggregate(Control, Add));
 
-    internal RunRequest RangeOf(DateTimeOffset from, DateTimeOffset to)
+    /// <summary>With a schedule, a range without a tick is rejected. Otherwise an instance drops it.</summary>
+    internal RunRequest RangeOf(DateTimeOffset from, DateTimeOffset to, JobSchedule? schedule = null)
     {
         if (from < DateTimeOffset.UnixEpoch)
             throw new InvalidOperationException("the range begins before 1970");
         var first = JobSchedule.Truncate(from);
         var last = JobSchedule.Truncate(to < State.Cursor ? to : State.Cursor);
-        return first <= last ? new RunRequest(first, last, true) : throw NotReached();
+        if (first > last)
+            throw NotReached();
+        var range = new RunRequest(first, last, true);
+        bool isEmpty = schedule is not null && range.OnTicksOf(schedule.Between(State.Dates?.StartAt, State.Dates?.EndAt)) is null;
+        return isEmpty ? throw new InvalidOperationException($"{path} has no past tick in that range") : range;
     }
 
-    internal RunRequest RerunOf(DateTimeOffset tick)
+    internal RunRequest RerunOf(DateTimeOffset tick, bool rejectsRequested = false)
     {
         tick = Resolve(tick, results.Select(static result => result.Tick));
+        if (job.HasStarted(tick))
+            throw AlreadyStarted(tick);
+        if (rejectsRequested && Control.Requests.Any(request => request.Contains(tick)))
+            throw new InvalidOperationException(Invariant($"a run of tick {tick:u} of {path} is requested already"));
         return FindRerun(tick) ?? throw NoResult(Resolve(tick, OpenTicks));
     }
 
