@@ -80,7 +80,8 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
         await client.DeleteRecursiveAsync("/undone");
         await job.RunNowAsync(static (_, _) => Task.CompletedTask);
 
-        Assert.DoesNotContain("inside", (await RunAsync(0, Silo, "undo", "/undone", "--to", zxid, "--yes")).Error);
+        Assert.Contains("created the znode again", (await RunAsync(4, Silo, "undo", "/undone", "--to", zxid, "--yes")).Error);
+        Assert.DoesNotContain("inside", (await RunAsync(0, Silo, "undo", "/undone", "--to", zxid, "--yes", "--force")).Error);
         Assert.Equal(before, await ReadAsync(Silo, "/undone"));
         Assert.True((await controller.GetStatusAsync()).IsPaused);
     }
@@ -103,17 +104,19 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
         Assert.True((await worker.CreateAsync("/damaged/used/lock", [], CreateMode.Ephemeral)).IsOk);
         string damaged = await ReadAsync(Silo, "/damaged");
 
-        var preview = await RunAsync(0, $"{Silo}/damaged", "undo", "/", "--to", mark, "--dry-run");
+        Assert.Contains(
+            "lose their access\n  /damaged/b\n", (await RunAsync(4, Silo, "undo", "/damaged", "--to", mark, "-y")).Error);
+        var preview = await RunAsync(0, $"{Silo}/damaged", "undo", "/", "--to", mark, "--dry-run", "--force");
         Assert.Equal(
             "update /a\n  - wrong\n  + a\nupdate /b\n  - acl world:anyone:ra\n  + acl world:anyone:cdrwa\ncreate /c\n  + c\n"
             + "delete /new\ndelete /new/child\n",
             preview.Text);
         Assert.Contains("such as /used", preview.Error);
-        var declined = await ToolRun.RunInTerminalAsync(Silo, @"n\n", $"coordination undo /damaged --to {mark}");
+        var declined = await ToolRun.RunInTerminalAsync(Silo, @"n\n", $"coordination undo /damaged --to {mark} --force");
         Assert.Contains("Apply these changes (create 1, update 2, delete 2)?", declined.Text);
         Assert.Equal(damaged, await ReadAsync(Silo, "/damaged"));
 
-        Expect(0, await ToolRun.RunInTerminalAsync(Silo, @"y\n", $"coordination undo /damaged --to {mark}"));
+        Expect(0, await ToolRun.RunInTerminalAsync(Silo, @"y\n", $"coordination undo /damaged --to {mark} --force"));
         Assert.Equal(
             "/damaged damaged\n/damaged/a a\n/damaged/b b\n/damaged/c c\n/damaged/old alive\n"
             + "/damaged/used used\n/damaged/used/lock \n",
@@ -191,11 +194,61 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
             "no persistent znode /saved/new", (await RunAsync(3, server, "undo", "/saved/new", "--backup", file, "-y")).Error);
         byte[] bytes = await File.ReadAllBytesAsync(file);
         Expect(1, await ToolRun.RunWithInputAsync(server, bytes[..^10], "undo", "/saved", "--backup", "-", "-y"));
+        Assert.Contains("the latest ACL is unknown", (await RunAsync(4, server, "undo", "/saved", "--backup", file, "-y")).Error);
         Assert.EndsWith(
             "created 2, updated 1, deleted 1, unchanged 1\n",
-            (await RunAsync(0, server, "undo", "/saved", "--backup", file, "-y")).Text);
+            (await RunAsync(0, server, "undo", "/saved", "--backup", file, "-y", "--force")).Text);
         Assert.Equal(await ReadAsync(source.ConnectionString, "/saved"), await ReadAsync(server, "/saved"));
         Assert.Equal("", await ReadAsync(server, "/saved-other"));
+    }
+
+    [Fact]
+    public async Task Undo_keeps_a_later_protection_unless_it_is_forced()
+    {
+        await CreateAsync(Silo, "/later", "/later/a");
+        string mark = await MarkAsync(Silo);
+        await SetAsync(Silo, "/later/a", "wrong");
+        await RunAsync(0, Silo, ["acl", "/later/a", "auth::cdrwa", .. Alice]);
+        string[] undo = ["undo", "/later", "--to", mark, "--yes", .. Alice];
+        Assert.Contains("+ acl world:anyone:cdrwa", (await RunAsync(0, Silo, [.. undo, "--force", "--dry-run"])).Text);
+
+        Assert.Contains("latest ACLs, unless you add --force: 1, such as /later/a", (await RunAsync(0, Silo, undo)).Error);
+
+        await RunAsync(5, Silo, "get", "/later/a");
+        await RunAsync(0, Silo, [.. undo, "--force"]);
+        Assert.Equal("a", (await RunAsync(0, Silo, "get", "/later/a")).Text);
+    }
+
+    [Fact]
+    public async Task Undo_can_be_repeated_after_it_has_chosen_the_latest_ACL()
+    {
+        await CreateAsync(Silo, "/repeated");
+        string[] undo = ["undo", "/repeated", "--to", await MarkAsync(Silo), "--yes", .. Alice];
+        await RunAsync(0, Silo, ["acl", "/repeated", "auth::cdrwa", .. Alice]);
+        await DeleteAsync(Silo, "/repeated");
+
+        Assert.Contains("created 1, updated 0", (await RunAsync(0, Silo, undo)).Text);
+        Assert.Contains("created 0, updated 0", (await RunAsync(0, Silo, undo)).Text);
+
+        await RunAsync(5, Silo, "get", "/repeated");
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo, "/numbered")]
+    [InlineData(ServerKind.ZooKeeper, "/numbered-one/item-0000000001")]
+    public async Task Undo_from_a_backup_raises_the_counter_of_an_existing_parent(ServerKind kind, string path)
+    {
+        await using var source = await BackupSilo.StartAsync();
+        string server = servers[kind], file = _files.Combine("backup"), parent = $"/{path.Split('/')[1]}";
+        await CreateAsync(source.ConnectionString, parent, $"{parent}/item-0000000000", $"{parent}/item-0000000001");
+        await DeleteAsync(source.ConnectionString, $"{parent}/item-0000000000");
+        await BackupSilo.RunAsync(source.ConnectionString, "backup", file);
+        await CreateAsync(server, parent);
+
+        await RunAsync(0, server, "undo", path, "--backup", file, "-y", "--force");
+
+        await using var client = await ConnectAsync(server);
+        Assert.True((await client.CreateAsync($"{parent}/item-", [], CreateMode.PersistentSequential)).IsOk);
     }
 
     [Fact]
@@ -224,7 +277,8 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
         Assert.Contains(
             "does not reach back to their ACLs", (await RunAsync(4, server, "undo", "/config", "--to", mark, "-y")).Error);
         var lacking = await RunAsync(4, server, ["undo", "/config", "--to", mark, "-y", .. BackupSilo.Superuser]);
-        Assert.Contains("supplies older values\n  /config\n  /config/old\n  /config/recent\n", lacking.Error);
+        Assert.Contains("supplies older values\n  /config\n  /config/old\n", lacking.Error);
+        Assert.Matches("need --force, because the earlier ACL .*\n  /config/recent\n", lacking.Error);
         Assert.Equal("", await ReadAsync(server, "/config"));
         await BackupSilo.RunAsync(server, "undo", "/config", "--to", mark, "--backup", file, "-y");
         Assert.Equal(before, await ReadAsync(server, "/config"));

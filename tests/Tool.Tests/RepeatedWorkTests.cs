@@ -69,7 +69,8 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
     public async Task Undo_names_what_can_repeat_before_it_writes()
     {
         await _client.DeleteRecursiveAsync("/shop");
-        string notes = (await RunAsync(0, _silo.ConnectionString, "undo", "/shop", "--backup", Backup, "--dry-run")).Error;
+        string[] undo = ["undo", "/shop", "--backup", Backup, "--force", "--dry-run"];
+        string notes = (await RunAsync(0, _silo.ConnectionString, undo)).Error;
         Assert.Matches(Warnings, notes);
         Assert.Contains("with the same ids", notes);
     }
@@ -84,7 +85,7 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
         List<Guid> ids = [await queue.PutAsync(default), await queue.PutAsync(default)];
         ids.Add(await queue.PutWithPriorityAsync(default, 7));
         ids.Add(await queue.PutDelayedAsync(default, DateTimeOffset.UnixEpoch));
-        string[] source = usesBackup ? ["--backup", _files.Combine("work")] : ["--to", $"0x{_client.LastZxidSeen:x}"];
+        string[] source = usesBackup ? ["--backup", _files.Combine("work"), "--force"] : ["--to", $"0x{_client.LastZxidSeen:x}"];
         await BackupSilo.RunAsync(_silo.ConnectionString, "backup", _files.Combine("work"));
         await _client.DeleteRecursiveAsync("/work");
         // This element gets the name of the first one.

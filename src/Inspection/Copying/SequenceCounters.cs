@@ -129,6 +129,20 @@ internal sealed class SequenceCounters(ICoordinationClient client, int maxReques
         }
     }
 
+    /// <returns>Null if another client has deleted the znode.</returns>
+    public async Task<int?> ReadAsync(string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.ExistsAsync(path, cancellationToken) is { } stat ? Of(stat) : null;
+        }
+        catch (AccessDeniedException)
+        {
+            // A counter that is too high does no harm.
+            return 0;
+        }
+    }
+
     private static CounterGap GapOf(KeyValuePair<string, Parent> parent, int present) =>
         new(parent.Key, parent.Value.Counter, parent.Value.Counter - present, parent.Value.HasNumbers);
 
@@ -149,20 +163,6 @@ internal sealed class SequenceCounters(ICoordinationClient client, int maxReques
     private static int? NumberOf(string path) =>
         path.Length > Digits && int.TryParse(path.AsSpan(^Digits), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             && number < int.MaxValue ? number : null;
-
-    /// <returns>Null if another client has deleted the znode.</returns>
-    private async Task<int?> ReadAsync(string path, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.ExistsAsync(path, cancellationToken) is { } stat ? Of(stat) : null;
-        }
-        catch (AccessDeniedException)
-        {
-            // A counter that is too high does no harm.
-            return 0;
-        }
-    }
 
     private Task<ErrorCode> RaiseAsync(CounterGap gap, CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using Coordination.Client.Recipes;
 using Coordination.Protocol;
 
 namespace Coordination.Inspection.Copying;
@@ -23,4 +24,10 @@ internal sealed record TreeChange(ChangeKind Kind, string Path, ZnodeContent? Be
         || (After.IsCopy && Before.HasNullData != After.HasNullData));
 
     public bool ChangesAcl { get; } = After is not null && (Before is null || !ZnodeContent.AreEqual(Before.Acl, After.Acl));
+
+    /// <summary>Whether it updates a znode that no client may set. Instances replace it, so that the job's ACL decides.</summary>
+    public bool IsRecordOfJob => this is { Before: { } before, Stat.NumChildren: 0, After.HasChildren: false }
+        && Paths.Name(Path) is var name
+        && (name is JobZnodes.ControlName or JobZnodes.RecordName or JobZnodes.OwnerName || ResultName.IsResult(name))
+        && before.Acl.All(static entry => entry.Permissions == Permissions.Read);
 }

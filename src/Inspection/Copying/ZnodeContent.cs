@@ -42,6 +42,12 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
     /// <summary>Whether the ACL is that of the existing znode, instead of <see cref="Acl"/>.</summary>
     public bool KeepsAcl { get; init; }
 
+    /// <summary>For a restore: whether the earlier ACL is hidden, or older than the log. <see cref="Acl"/> is then void.</summary>
+    public bool HasUnknownAcl { get; init; }
+
+    /// <summary>For a restore of a deleted znode: the last ACL that its path has had; null if that is unknown.</summary>
+    public IReadOnlyList<Acl>? LastAcl { get; init; }
+
     /// <summary>Whether a file names no ACL for it. An existing znode then keeps its ACL, and a new one gets that of its
     /// parent.</summary>
     public bool InheritsAcl { get; init; }

@@ -14,15 +14,9 @@ internal sealed class EarlierTree
 
     public UndoGaps Gaps { get; } = new();
 
-    /// <summary>Adds a znode, or a gap if its ACL cannot be written again.</summary>
-    public void Add(ZnodeContent znode)
-    {
-        if (znode.Acl.Any(DerivedAcl.IsMasked))
-            AddMasked(znode.Path);
-        else
-            Znodes.Add(znode with { IsCopy = true });
-    }
+    /// <summary>The last zxid of the state. The zxids of a backup can be those of another service, so it has none.</summary>
+    public long Zxid { get; set; } = long.MaxValue;
 
-    public void AddMasked(string path) =>
-        Gaps.Add("the password hashes in their ACLs need the permission a, or the superuser", FailureKind.AccessDenied, path);
+    public void Add(ZnodeContent znode) =>
+        Znodes.Add(znode with { IsCopy = true, HasUnknownAcl = znode.HasUnknownAcl || znode.Acl.Any(DerivedAcl.IsMasked) });
 }

@@ -1,6 +1,6 @@
 namespace Coordination.Inspection.Restoring;
 
-/// <summary>Collects why parts of a subtree cannot be restored.</summary>
+/// <summary>Collects why parts of a subtree cannot be restored, or need consent.</summary>
 internal sealed class UndoGaps
 {
     private const int MaxPaths = 10;
@@ -10,7 +10,7 @@ internal sealed class UndoGaps
     /// <summary>The gaps, in the order in which they were found.</summary>
     public IReadOnlyList<UndoGap> All => _gaps.Values;
 
-    /// <param name="reason">Completes the sentence "these znodes cannot be restored, because".</param>
+    /// <param name="reason">Follows the word "because".</param>
     /// <param name="kind">The kind of this reason.</param>
     /// <param name="path">The znode; null if the user may not know it.</param>
     public void Add(string reason, FailureKind kind, string? path = null)
@@ -22,7 +22,7 @@ internal sealed class UndoGaps
     }
 }
 
-/// <summary>The znodes that cannot be restored for one reason.</summary>
+/// <summary>The znodes to which one reason applies.</summary>
 internal sealed record UndoGap(string Reason, FailureKind Kind)
 {
     /// <summary>The first of those that the user may know.</summary>

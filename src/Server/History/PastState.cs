@@ -42,6 +42,12 @@ internal sealed record PastZnode(string Path, bool Existed)
 
     public Acl[]? Acl { get; init; }
 
+    /// <summary>Whether its path has had another ACL since. Null unless the znode was deleted, and from a silo of 0.8.0.</summary>
+    public PastValue? LastAclStatus { get; init; }
+
+    /// <summary>The newest of those ACLs, if it is known.</summary>
+    public Acl[]? LastAcl { get; init; }
+
     /// <summary>Its session, its <see cref="Engine.Tree.EphemeralType"/>, or 0, which also stands for an unknown owner.</summary>
     public long Owner { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Log;
+using Coordination.Engine.Tree;
 using Coordination.Server.Memory;
 using Coordination.Storage;
 
@@ -31,10 +32,13 @@ internal sealed class PastStateSearch(
     private long _position;
 
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
-    public async Task<PastState> RunAsync(CancellationToken cancellationToken) =>
-        await SearchAsync(cancellationToken) is var failure and not PastGaps.None
-            ? new PastState([], failure)
-            : await DecideAsync(cancellationToken);
+    public async Task<PastState> RunAsync(CancellationToken cancellationToken)
+    {
+        var failure = await SearchAsync(cancellationToken);
+        if (failure == PastGaps.None && _drafts.Dictionary.Values.Any(static draft => draft.NeedsLastAcl))
+            failure = await FindLastAclsAsync(cancellationToken);
+        return failure == PastGaps.None ? await DecideAsync(cancellationToken) : new PastState([], failure);
+    }
 
     private async Task<PastGaps> SearchAsync(CancellationToken cancellationToken)
     {
@@ -45,19 +49,8 @@ internal sealed class PastStateSearch(
         var rows = new BackwardLogReader(log, _position);
         while (await rows.ReadAsync(cancellationToken) is { } row)
         {
-            bool hasMore = true;
-            for (int before = int.MaxValue; hasMore;)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                foreach (var change in rowChanges.Read(row, before, out hasMore))
-                {
-                    await _reservation.GrowToAsync(_bytes + _overhead + MaxGrowthBy(change.Change), cancellationToken);
-                    Add(change);
-                    before = change.Cursor.Index;
-                }
-                if (_bytes > limits.StateBytes)
-                    return PastGaps.TooLarge;
-            }
+            if (!await TryReadAsync(row, rowChanges, Add, cancellationToken))
+                return PastGaps.TooLarge;
             _position = row.LastZxid > zxid ? row.Position : _position;
             hasReachedZxid = row.FirstZxid - 1 <= zxid;
             if (hasReachedZxid && _incomplete == 0)
@@ -68,10 +61,55 @@ internal sealed class PastStateSearch(
         return hasReachedZxid ? PastGaps.None : PastGaps.Trimmed;
     }
 
+    // A second pass, because the first one forgets short-lived znodes, which can have had the path of a deleted one.
+    private async Task<PastGaps> FindLastAclsAsync(CancellationToken cancellationToken)
+    {
+        var rowChanges = new RowChanges(replica.LastZxid, path => _drafts.TryGetValue(path, out var draft) && draft.NeedsLastAcl);
+        var rows = new BackwardLogReader(log, (await log.ReadTailAsync(cancellationToken)).Position);
+        while (await rows.ReadAsync(cancellationToken) is { } row)
+        {
+            if (!await TryReadAsync(row, rowChanges, AddLastAcl, cancellationToken))
+                return PastGaps.TooLarge;
+            if (row.Position <= _position)
+                return PastGaps.None;
+        }
+        return PastGaps.Trimmed;
+    }
+
+    /// <returns>False if the changes exceed the limit of a search.</returns>
+    private async ValueTask<bool> TryReadAsync(
+        LogRow row, RowChanges rowChanges, Action<LoggedChange> add, CancellationToken cancellationToken)
+    {
+        bool hasMore = true;
+        for (int before = int.MaxValue; hasMore && _bytes <= limits.StateBytes;)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            foreach (var change in rowChanges.Read(row, before, out hasMore))
+            {
+                await _reservation.GrowToAsync(_bytes + _overhead + MaxGrowthBy(change.Change), cancellationToken);
+                add(change);
+                before = change.Cursor.Index;
+            }
+        }
+        return _bytes <= limits.StateBytes;
+    }
+
+    private void AddLastAcl(LoggedChange logged)
+    {
+        var change = logged.Change;
+        var draft = _drafts[change.Path.Span];
+        bool setsAcl = change.Kind is EntryKind.Create or EntryKind.SetAcl;
+        if (!setsAcl || logged.Header.Zxid <= zxid || !draft.NeedsLastAcl)
+            return;
+        draft.LastAcl = AclTable.Decode(change.Acl.Span);
+        _bytes += change.Acl.Length;
+        _overhead += OverheadPerAclByte * change.Acl.Length;
+    }
+
     private static long MaxGrowthBy(in Change change) =>
         Math.Max(change.Path.Length + ZnodeOverhead, change.Data.Length + change.Acl.Length);
 
-    private void Add(in LoggedChange logged)
+    private void Add(LoggedChange logged)
     {
         var path = logged.Change.Path.Span;
         _drafts.TryGetValue(path, out var draft);

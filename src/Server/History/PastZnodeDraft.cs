@@ -9,7 +9,7 @@ namespace Coordination.Server.History;
 /// <param name="existsNow">Whether its newest change is not a deletion.</param>
 internal sealed class PastZnodeDraft(bool existsNow)
 {
-    private bool _needsData, _needsAcl, _needsOwner, _hasData, _hasLostAdmin;
+    private bool _needsData, _needsAcl, _needsOwner, _hasData, _hasLostAdmin, _wasDeleted;
     private byte[]? _data;
     private Acl[]? _acl;
     private long _owner;
@@ -25,11 +25,17 @@ internal sealed class PastZnodeDraft(bool existsNow)
 
     public bool IsComplete => !Existed || !(_needsData || _needsAcl || _needsOwner);
 
+    /// <summary>For a deleted znode: the newest ACL that its path has received after the zxid; null for none.</summary>
+    public Acl[]? LastAcl { get; set; }
+
+    public bool NeedsLastAcl => Existed && _wasDeleted && !WasEphemeral && LastAcl is null;
+
     /// <summary>Takes the next older change after the zxid.</summary>
     public void Undo(in LoggedChange logged, PastScope scope)
     {
         var kind = logged.Change.Kind;
         Existed = kind != EntryKind.Create;
+        _wasDeleted |= kind == EntryKind.Delete;
         _needsData |= kind is EntryKind.SetData or EntryKind.Delete;
         _needsAcl |= kind is EntryKind.SetAcl or EntryKind.Delete;
         if (kind == EntryKind.Delete)
@@ -72,12 +78,15 @@ internal sealed class PastZnodeDraft(bool existsNow)
     public PastZnode End(string path, PastScope scope, bool withContent)
     {
         bool withAcl = withContent && _acl is not null && MayReadHashes(_acl, scope);
+        bool withLastAcl = withContent && LastAcl is not null && scope.Allows(LastAcl) && MayReadHashes(LastAcl, scope);
         return new PastZnode(path, Existed: true)
         {
             DataStatus = StatusOf(_needsData, _hasData, withContent),
             Data = withContent ? _data : null,
             AclStatus = StatusOf(_needsAcl, _acl is not null, withAcl),
             Acl = withAcl ? _acl : null,
+            LastAclStatus = _wasDeleted ? StatusOf(isMissing: false, LastAcl is not null, withLastAcl) : null,
+            LastAcl = withLastAcl ? LastAcl : null,
             Owner = _owner,
             Czxid = withContent ? _creation.Zxid : 0,
             Ctime = withContent ? _creation.Time : 0,

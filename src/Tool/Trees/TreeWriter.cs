@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Client.Recipes;
 using Coordination.Inspection.Copying;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
@@ -51,7 +50,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         if (IsConditional && _bytesInFlight > MaxBytesInFlight)
             await WaitAsync();
         var expected = IsConditional ? change.Stat : null;
-        if (IsRecordOfJob(change))
+        if (change.IsRecordOfJob)
         {
             _writes.Enqueue(ReplaceAsync(content, expected, cancellationToken));
             Updated++;
@@ -99,16 +98,6 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         while (_writes.TryDequeue(out var write))
             await write;
         _bytesInFlight = 0;
-    }
-
-    // No client may set these znodes. Instances replace them, too, so that the job's ACL decides.
-    private static bool IsRecordOfJob(TreeChange change)
-    {
-        string name = change.Path[(change.Path.LastIndexOf('/') + 1)..];
-        return change is { Before: { } before, Stat.NumChildren: 0, After.HasChildren: false }
-            && (name is JobZnodes.ControlName or JobZnodes.RecordName or JobZnodes.OwnerName
-                || ResultName.TryParse(name) is not null)
-            && before.Acl.All(static entry => entry.Permissions == Permissions.Read);
     }
 
     private async Task ReplaceAsync(ZnodeContent content, Stat? expected, CancellationToken cancellationToken)

@@ -19,6 +19,9 @@ public sealed record ChangePlan(string Summary, IReadOnlyList<PlannedChange> Cha
 
     public IReadOnlyList<DiffLine> Diff { get; init; } = [];
 
+    /// <summary>For a restore: the first zxid of a deletion whose descendants it leaves out; null if there is none.</summary>
+    public long? SubtreeDeletion { get; init; }
+
     /// <summary>Changes with everything that the plan writes or depends on. The confirmation contains it, so that only a reviewed
     /// plan is applied.</summary>
     public string Fingerprint => Convert.ToHexStringLower(SHA256.HashData(

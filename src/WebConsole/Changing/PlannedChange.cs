@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using Coordination.Inspection.Copying;
 
 namespace Coordination.WebConsole.Changing;
@@ -13,6 +14,11 @@ public sealed record PlannedChange(string Operation, string Path)
     public const string SetAcl = "setAcl";
     public const string Delete = "delete";
     public const string RaiseCounter = "raiseCounter";
+
+    // The header, the version or the flags with a time to live, and the lengths of the fields.
+    private const int CreateOverhead = 33;
+    private const int DeleteOverhead = 17;
+    private const int AclEntryOverhead = 12;
 
     public ReadOnlyMemory<byte> Data { get; init; }
 
@@ -33,6 +39,11 @@ public sealed record PlannedChange(string Operation, string Path)
 
     /// <summary>The counter, for <see cref="RaiseCounter"/>.</summary>
     internal CounterGap? Gap { get; init; }
+
+    /// <summary>The bytes that a creation or a deletion takes in a transaction, without the root of the client.</summary>
+    internal int Length => Operation is not (Create or Delete) ? 0
+        : (Operation == Create ? CreateOverhead : DeleteOverhead) + Encoding.UTF8.GetByteCount(Path) + Data.Length
+            + Acl.Concat(TemporaryAcl).Sum(static entry => AclEntryOverhead + Encoding.UTF8.GetByteCount($"{entry.Identity}"));
 
     // New data is no reason to review an ACL again, but a new znode is.
     internal string Condition => string.Join(

@@ -13,6 +13,9 @@ internal sealed class PlannedWrites(ConsoleRequest request, ICoordinationClient 
     private OwnIdentities? _own;
     private IReadOnlyList<Acl>? _ownAcl;
 
+    /// <summary>The bytes that the planned counters take in the transaction.</summary>
+    public long CounterLength { get; private set; }
+
     public static PlannedChange CreateOf(ZnodeContent znode) =>
         new(PlannedChange.Create, znode.Path) { Data = znode.WrittenData, Options = znode.Options, Acl = znode.Acl };
 
@@ -74,9 +77,18 @@ internal sealed class PlannedWrites(ConsoleRequest request, ICoordinationClient 
         var counters = new SequenceCounters(client, request.Server.MaxRequestLength);
         created.ForEach(counters.Add);
         var paths = created.Select(static znode => znode.Path).ToHashSet();
-        List<CounterGap> gaps = [.. SequenceCounters.ByUrgency(counters.GapsOfNewCopy).Where(gap => paths.Contains(gap.Path))];
+        var gaps = new List<CounterGap>();
+        foreach (var gap in SequenceCounters.ByUrgency(counters.GapsOfNewCopy))
+        {
+            int issued = paths.Contains(gap.Path) ? 0 : await counters.ReadAsync(gap.Path, request.Token) ?? 0;
+            if (gap.Steps > issued)
+                gaps.Add(gap with { Steps = gap.Steps - issued });
+        }
         if (gaps.Count == 0 || await RaisesCountersAsync())
+        {
+            CounterLength = gaps.Sum(gap => (long)counters.LengthOfStep(gap) + CopyExtension.CounterSuffix.Length + sizeof(int));
             return gaps.ToDictionary(static gap => gap.Path);
+        }
         var chosen = new Dictionary<string, CounterGap>();
         var failures = new List<(CounterGap, string)>();
         long room = PlanWriter.RoomForSteps(request);
@@ -89,6 +101,7 @@ internal sealed class PlannedWrites(ConsoleRequest request, ICoordinationClient 
                 continue;
             }
             room -= length;
+            CounterLength += length;
             chosen.Add(gap.Path, gap);
         }
         SequenceCounters.Report(failures, losses);

@@ -10,6 +10,8 @@ namespace Coordination.WebConsole.Changing;
 internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient client)
 {
     private const int MaxZnodes = 10_000;
+    private const int RequestOverhead = 128;
+    private const string RemoveCommand = "coordination rm -r";
 
     private int _znodes;
     private long _bytes;
@@ -22,9 +24,10 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         string[] roots = names.Count == 0 ? [request.Path] : [.. names.Distinct().Select(name => Paths.Child(request.Path, name))];
         var znodes = new List<TreeZnode>();
         foreach (string root in roots)
-            znodes.AddRange(await ListAsync(CheckRemovable(RequestPaths.Check(root)), withData: false, "coordination rm -r"));
+            znodes.AddRange(await ListAsync(CheckRemovable(RequestPaths.Check(root)), withData: false, RemoveCommand));
         int ephemerals = znodes.Count(IsEphemeral);
         var deletions = await PlanDeletionAsync(znodes.Select(static znode => (znode.Path, znode.Stat)));
+        CheckLength(deletions, counterLength: 0, RemoveCommand);
         return new ChangePlan($"Delete {Count(znodes.Count)}.", deletions, Paths.Parent(roots[0])!)
         {
             Warnings = ephemerals == 0 ? [] :
@@ -55,7 +58,9 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         var creations = parents.Contents().Concat(znodes)
             .Select(static znode => new TreeChange(ChangeKind.Create, znode.Path, After: znode));
         List<PlannedChange> removal = isRename ? [.. await PlanQuotasAsync(copy), .. await PlanDeletionAsync(sources)] : [];
-        var changes = await new PlannedWrites(request, client, copy.Losses).PlanAsync([.. creations], removal);
+        var writes = new PlannedWrites(request, client, copy.Losses);
+        var changes = await writes.PlanAsync([.. creations], removal);
+        CheckLength(changes, writes.CounterLength, command);
         string[] losses = [.. copy.Losses.Texts.Select(Display.Sentence)];
         string[] notes = [.. new[] { tree.EphemeralsNote, parents.Warning }.OfType<string>().Select(Display.Sentence)];
         string summary = $"{(isRename ? "Move" : "Copy")} {Count(znodes.Count)} from {copy.SourcePath} to {target}.";
@@ -117,11 +122,20 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         _bytes += Encoding.UTF8.GetByteCount(path) + (withData ? stat.DataLength : 0);
         if (++_znodes + stat.NumChildren <= MaxZnodes && _bytes <= request.Server.MaxRequestLength)
             return (path, stat);
-        throw new ConsoleException(
-            StatusCodes.Status413PayloadTooLarge,
-            $"The console changes at most {MaxZnodes:N0} znodes and {request.Server.MaxRequestLength:N0} bytes at once, in one "
-            + $"transaction. For more, use the command {command}.");
+        throw TooLarge(command);
     }
+
+    private void CheckLength(List<PlannedChange> changes, long counterLength, string command)
+    {
+        long root = Encoding.UTF8.GetByteCount(ServerPaths.RootOf(client));
+        if (RequestOverhead + counterLength + changes.Sum(change => root + change.Length) > request.Server.MaxRequestLength)
+            throw TooLarge(command);
+    }
+
+    private ConsoleException TooLarge(string command) => new(
+        StatusCodes.Status413PayloadTooLarge,
+        $"The console changes at most {MaxZnodes:N0} znodes and {request.Server.MaxRequestLength:N0} bytes at once, in one "
+        + $"transaction. For more, use the command {command}.");
 
     private string CheckRemovable(string path) => ServerPaths.IsPermanent(client, path)
         ? throw ConsoleException.BadRequest(path == "/" ? "The root cannot be deleted." : $"{path} belongs to the server.")

@@ -12,7 +12,7 @@ internal interface IHistorySource
     /// <returns>Null if the log no longer contains it.</returns>
     Task<HistoryEntry?> FindAsync(ConsoleRequest request, string id);
 
-    /// <summary>Reads the ACL and the type that a znode had at a zxid, as <c>undo</c> does. The znode must have been deleted
+    /// <summary>Reads the ACL and the type that a znode had at a zxid, as <c>undo</c> does. The znode must have changed
     /// since.</summary>
     Task<EarlierTree> ReadAccessAsync(ConsoleRequest request, string path, long zxid);
 }

@@ -35,7 +35,8 @@ internal sealed class PastSearches(ChangeHistory history, LogTailReader tail, Re
     private static long BytesOf(PastResponse response)
     {
         long changes = (response.Changes ?? []).Sum(static one => BytesOf(one.Path, one.Acl, one.Before.Bytes, one.After.Bytes));
-        return changes + (response.State?.Znodes ?? []).Sum(static one => BytesOf(one.Path, one.Acl, one.Data));
+        return changes + (response.State?.Znodes ?? []).Sum(
+            static one => BytesOf(one.Path, [.. one.Acl ?? [], .. one.LastAcl ?? []], one.Data));
     }
 
     private static long BytesOf(string path, Acl[]? acl, byte[]? data, byte[]? otherData = null) =>

@@ -29,10 +29,9 @@ internal static class PastZnodes
         {
             tree.Absent.Add(znode.Path);
         }
-        else if ((lacksData || lacksAcl) && saved is null)
+        else if (lacksData && saved is null)
         {
-            tree.Gaps.Add(
-                $"the log does not reach back to the write of their data or ACL{advice}", FailureKind.Conflict, znode.Path);
+            tree.Gaps.Add($"the log does not reach back to the write of their data{advice}", FailureKind.Conflict, znode.Path);
         }
         else if (znode.DataStatus == PastValue.Withheld)
         {
@@ -40,14 +39,13 @@ internal static class PastZnodes
                 "their ACLs are older than the log, so only the superuser may read their data", FailureKind.AccessDenied,
                 znode.Path);
         }
-        else if (znode.AclStatus == PastValue.Withheld)
-        {
-            tree.AddMasked(znode.Path);
-        }
         else
         {
-            tree.Add(new ZnodeContent(znode.Path, lacksData ? saved!.Data : znode.Data, lacksAcl ? saved!.Acl : znode.Acl ?? [])
+            var acl = lacksAcl ? saved?.Acl : znode.Acl;
+            tree.Add(new ZnodeContent(znode.Path, lacksData ? saved!.Data : znode.Data, acl ?? [])
             {
+                HasUnknownAcl = acl is null && znode.AclStatus != PastValue.Unchanged,
+                LastAcl = znode.LastAclStatus == PastValue.Unchanged ? acl : znode.LastAcl,
                 Creation = znode.Czxid != 0 ? (znode.Czxid, znode.Ctime) : saved?.Creation,
                 KeepsData = znode.DataStatus == PastValue.Unchanged,
                 KeepsAcl = znode.AclStatus == PastValue.Unchanged,

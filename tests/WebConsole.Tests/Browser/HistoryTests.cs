@@ -31,6 +31,8 @@ public sealed class HistoryTests(SharedServers servers)
         await Expect(tab[".history li"].First).ToContainTextAsync("by digest:editor from 127.0.0.1");
         await tab.NavigateAsync(() => tab.Link("Restore previous value").Last.ClickAsync());
         await Expect(tab["del, ins"]).ToHaveTextAsync(["two", "one"]);
+        // The first restore has created the znode again.
+        await tab.Field("Restore anyway").CheckAsync();
         await tab.PressAsync("Restore");
         Assert.Equal("one", (await deploy.GetDataAsync($"{root}/x")).Text);
     }
@@ -69,8 +71,8 @@ public sealed class HistoryTests(SharedServers servers)
         await tab.GoAsync($"/history{keys}/db");
 
         await tab.FollowAsync("Restore previous value");
-        await Expect(tab[".risks"]).ToContainTextAsync($"The earlier ACL of {keys} is hidden");
-        await tab.Field("Restore with access only for me").CheckAsync();
+        await Expect(tab[".risks"]).ToContainTextAsync($"{keys} needs your consent, because the earlier ACL is hidden");
+        await tab.Field("Restore anyway").CheckAsync();
         await tab.PressAsync("Restore");
 
         Assert.Equal(ConsoleUnderTest.DigestOf("editor"), Assert.Single((await console.Client.GetAclAsync(keys)).Entries).Identity);

@@ -147,69 +147,6 @@ public sealed class SameCopyTests(SharedServers servers)
         (await user.RestoreAsync(path)).Expect(true);
         Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
         (await user.ShowAsync(path)).Expect(true, "container");
-
-        // An application has created it again, open for everyone.
-        await console.Client.DeleteAsync(path);
-        await console.Client.CreateAsync(path, "new");
-        (await user.RestoreAsync(path)).Expect(true);
-        Assert.Equal("old", (await console.Client.GetDataAsync(path)).Text);
-        Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
-    }
-
-    [Theory]
-    [MemberData(nameof(Both))]
-    public async Task Restore_names_the_znode_whose_ACL_is_hidden(Interface kind)
-    {
-        var console = await servers.GetAsync();
-        string path = $"{await console.CreateRootAsync()}/secret";
-        Acl[] acl = [new(Permissions.Read, DigestOf("editor")), new(Permissions.All, DigestOf("second"))];
-        await console.Client.CreateAsync(path, "old", new CreateOptions { Acl = acl });
-        await console.Client.DeleteAsync(path);
-        await using var user = await Operator.OpenAsync(servers, console, kind);
-
-        var rejected = (await user.RestoreAsync(path)).Expect(false, path);
-
-        Assert.DoesNotContain(DigestOf("second").Id, rejected.Text);
-        Assert.Null(await console.Client.ExistsAsync(path));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Restored_public_value_does_not_open_a_znode_that_was_protected_later(bool isCreatedAgain)
-    {
-        var console = await servers.GetAsync();
-        string path = $"{await console.CreateRootAsync()}/settings";
-        Acl[] acl = [new(Permissions.All, DigestOf("editor")), new(Permissions.Read, DigestOf("second"))];
-        await console.Client.CreateAsync(path, "old");
-        await console.Client.SetDataAsync(path, "changed");
-        if (!isCreatedAgain)
-            await console.Client.SetAclAsync(path, acl);
-        await console.Client.DeleteAsync(path);
-        if (isCreatedAgain)
-            await console.Client.CreateAsync(path, "new", new CreateOptions { Acl = acl });
-        await using var user = await Operator.OpenAsync(servers, console, Interface.Console);
-
-        (await user.RestoreAsync(path, operation: "setData")).Expect(true);
-
-        Assert.Equal("old", (await console.Client.GetDataAsync(path)).Text);
-        Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
-    }
-
-    [Fact]
-    public async Task Restore_needs_consent_to_replace_the_protection_of_a_later_znode()
-    {
-        var console = await servers.GetAsync();
-        string path = $"{await console.CreateRootAsync()}/secret";
-        Acl[] acl = [new(Permissions.All, DigestOf("editor")), new(Permissions.Read, DigestOf("second"))];
-        await console.Client.CreateAsync(path, "old", new CreateOptions { Acl = acl[..1] });
-        await console.Client.DeleteAsync(path);
-        await console.Client.CreateAsync(path, "new", new CreateOptions { Acl = acl });
-        await using var user = await Operator.OpenAsync(servers, console, Interface.Console);
-
-        (await user.RestoreAsync(path)).Expect(false, "may lose their access");
-
-        Assert.Equal(acl, (await console.Client.GetAclAsync(path)).Entries);
     }
 
     [Theory]

@@ -39,6 +39,7 @@ internal sealed class EarlierTreeReader(CommandScope scope, CoordinationClient c
         var reader = new PastReader(scope, client, "undo to a time or a zxid", UseBackup);
         var point = PastReader.PointOf(moment)!.Value;
         long zxid = await reader.FindZxidAsync(point, UseBackup);
+        Tree.Zxid = zxid;
         Description = $"at {PastReader.Describe(point)}" + (point.Time is null ? "" : $" (zxid {ZnodeText.Hex(zxid)})");
         Repetition = $"The same command, with --to {ZnodeText.Hex(zxid)} as its moment,";
         var state = await reader.ReadStateAsync(path, isRecursive: true, zxid, UseBackup);

@@ -25,7 +25,12 @@ internal sealed class UndoCommand
     private readonly Option<bool> _keepsNew =
         new("--keep-new") { Description = "do not delete the znodes that were created since" };
     private readonly Option<bool> _isPartial =
-        new("--partial") { Description = "restore the other znodes if the earlier state of some is unknown" };
+        new("--partial") { Description = "restore the other znodes if some have an unknown earlier state, or need --force" };
+
+    private readonly Option<bool> _isForced = new("--force")
+    {
+        Description = "give all znodes their earlier ACLs, and overwrite znodes that were created again",
+    };
 
     private readonly Option<bool> _isDryRun = new("--dry-run") { Description = "only show the changes" };
     private readonly Option<bool> _isConfirmed = new("--yes", "-y") { Description = "do not ask for the confirmation" };
@@ -35,7 +40,8 @@ internal sealed class UndoCommand
         var undo = new UndoCommand();
         var command = new Command("undo", "Return a znode and everything below it to an earlier state, from the log or a backup.")
         {
-            undo._path, undo._to, undo._before, undo._backup, undo._keepsNew, undo._isPartial, undo._isDryRun, undo._isConfirmed,
+            undo._path, undo._to, undo._before, undo._backup, undo._keepsNew, undo._isPartial, undo._isForced,
+            undo._isDryRun, undo._isConfirmed,
         };
         BackupCommands.SetAction(command, undo.RunAsync);
         return command;
@@ -63,7 +69,9 @@ internal sealed class UndoCommand
             await earlier.ReadLogAsync(given, backup);
         else
             await earlier.ReadBackupAsync(backup!, findsAbsent: !arguments.GetValue(_keepsNew));
-        var plan = await UndoPlan.CreateAsync(client, earlier.Tree, arguments.GetValue(_keepsNew), scope.CancellationToken);
+        var consent = arguments.GetValue(_isForced) ? UndoConsent.Given : UndoConsent.None;
+        var plan =
+            await UndoPlan.CreateAsync(client, earlier.Tree, arguments.GetValue(_keepsNew), consent, scope.CancellationToken);
         Messages.Hint($"Changes that return {path} to its state {earlier.Description}:");
         if (isDryRun || !scope.IsJson)
             await ChangeList.WriteAsync(scope, plan.Changes.ToAsyncEnumerable(), []);
@@ -74,7 +82,7 @@ internal sealed class UndoCommand
                 $"this moment is inside the deletion of {Printable.Line(root)}, so the znodes that it had deleted by then are not "
                 + $"restored. To restore all of them, use --before {ZnodeText.Hex(start)}");
         }
-        int exitCode = Report(earlier.Tree.Gaps);
+        int exitCode = Report(earlier.Tree.Gaps, plan.Rule.Risks, consent);
         if (isDryRun)
             return exitCode;
         if (exitCode != ExitCode.Success && !arguments.GetValue(_isPartial))
@@ -97,24 +105,43 @@ internal sealed class UndoCommand
             Messages.Hint(Invariant(
                 $"New znodes stay if they have ephemeral or hidden children: {plan.Kept.Count:N0}, such as {first}."));
         }
+        if (plan.Rule.WithLatestAcl is [var example, ..] latest)
+        {
+            Messages.Warning(Invariant(
+                $"znodes get their latest ACLs, unless you add --force: {latest.Count:N0}, such as {Printable.Line(example)}"));
+        }
         var work = new RepeatableWork();
         foreach (var change in plan.Changes.Where(static change => change.ChangesData))
             work.Add(change.Path, change.After!.Data.Span, isCreated: change.Kind == ChangeKind.Create);
         work.Report(plan.KeepsElementIds);
     }
 
-    /// <summary>Prints the gaps, and returns the exit code.</summary>
-    private static int Report(UndoGaps gaps)
+    /// <summary>Prints the gaps and the risks, and returns the exit code.</summary>
+    private static int Report(UndoGaps gaps, UndoGaps risks, UndoConsent consent)
     {
         foreach (var gap in gaps.All)
         {
             Messages.Error($"{(gap.Count == 0 ? "some" : "these")} znodes cannot be restored, because {gap.Reason}");
-            foreach (string path in gap.Paths)
-                Messages.Hint($"  {Printable.Line(path)}");
-            if (gap.Count > gap.Paths.Count)
-                Messages.Hint(Invariant($"  and {gap.Count - gap.Paths.Count:N0} more"));
+            List(gap);
         }
-        return gaps.All is [var first, ..] ? ExitCode.Of(first.Kind) : ExitCode.Success;
+        foreach (var risk in risks.All)
+        {
+            if (consent == UndoConsent.Given)
+                Messages.Warning($"--force changes these znodes, although {risk.Reason}");
+            else
+                Messages.Error($"these znodes need --force, because {risk.Reason}");
+            List(risk);
+        }
+        var failure = gaps.All.Concat(consent == UndoConsent.Given ? [] : risks.All).FirstOrDefault();
+        return failure is null ? ExitCode.Success : ExitCode.Of(failure.Kind);
+    }
+
+    private static void List(UndoGap gap)
+    {
+        foreach (string path in gap.Paths)
+            Messages.Hint($"  {Printable.Line(path)}");
+        if (gap.Count > gap.Paths.Count)
+            Messages.Hint(Invariant($"  and {gap.Count - gap.Paths.Count:N0} more"));
     }
 
     private Moment? ReadMoment(ParseResult arguments)

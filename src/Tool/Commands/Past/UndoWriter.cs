@@ -32,7 +32,7 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         {
             Messages.Hint($"Some changes may have been applied. {repetition} shows the remaining ones and completes the undo.");
             if (Writer.HasTemporaryAcls)
-                Messages.Hint("Until it is complete, the ACLs of some znodes have an additional entry for this client.");
+                Messages.Hint("The ACLs of some znodes have an additional entry for this client. Add --force to remove it.");
             var cause = (e as TransactionFailedException)?.Reason ?? e;
             if (cause is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
                 throw new ToolException(ExitCode.ConditionFailed, ChangedMeanwhile(((CoordinationException)e).Path));
@@ -72,11 +72,8 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
     private async Task ApplyAsync(JobUndo jobs)
     {
         using var progress = new Progress("znodes written");
-        var counters = new SequenceCounters(client, scope.MaxRequestLength);
         foreach (var change in jobs.RestOf(plan.Changes).Where(static change => change.Kind != ChangeKind.Delete))
         {
-            if (change.Kind == ChangeKind.Create)
-                counters.Add(change.After!);
             await Writer.WriteAsync(change, _cancellationToken);
             progress.Add();
         }
@@ -87,8 +84,19 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
             progress.Add();
         foreach (var transaction in jobs.Transactions)
             await transaction.CommitAsync(_cancellationToken);
-        await counters.AdvanceAsync(static () => { }, _losses, _cancellationToken);
+        await NoteCounters().AdvanceAsync(static () => { }, _losses, _cancellationToken);
         await Writer.CompleteAsync(_cancellationToken);
+    }
+
+    private SequenceCounters NoteCounters()
+    {
+        var counters = new SequenceCounters(client, scope.MaxRequestLength);
+        foreach (var znode in plan.Returning)
+            counters.Add(znode);
+        // A backup has the counters of the subtree, but not that of its parent.
+        if (plan.Returning.FirstOrDefault() is { Counter: not null } top)
+            counters.Add(top with { Counter = null });
+        return counters;
     }
 
     private async Task<bool> DeleteAsync(TreeChange change)

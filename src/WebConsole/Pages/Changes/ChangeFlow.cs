@@ -43,6 +43,7 @@ internal static class ChangeFlow
                 return;
             }
             fields[Opened] = request.Query(Opened);
+            fields["current"] = version;
         }
         request.Form = new FormFields(fields);
         await ShowAsync(request, action);
@@ -68,7 +69,7 @@ internal static class ChangeFlow
             return Show(form, "Nothing was changed, because another client was faster. Review the new summary.");
         if (plan.Risks.Count > 0 && !request.Form.Has(Accept))
             return Show(form, "Nothing was changed, because you have not accepted the warning.");
-        return new FormOutcome.Done(Urls.Tree(await plan.ApplyAsync(request)), ResultOf(action));
+        return new FormOutcome.Done(Urls.Tree(await plan.ApplyAsync(request)), ResultOf(action, plan));
     }
 
     private static ChangeForm FormOf(ConsoleRequest request, string action) =>
@@ -81,7 +82,7 @@ internal static class ChangeFlow
         return ShowAsync(request, form);
     });
 
-    private static string ResultOf(string action) => action switch
+    private static string ResultOf(string action, ChangePlan plan) => action switch
     {
         "create" => "Created.",
         "edit" => "Saved.",
@@ -89,6 +90,7 @@ internal static class ChangeFlow
         "copy" => "Copied. This is the copy.",
         "rename" => "Renamed.",
         "delete" => "Deleted. This is the parent.",
+        _ when plan.SubtreeDeletion is not null => "Restored without its descendants. 'coordination undo' restores a subtree.",
         _ => "Restored.",
     };
 
