@@ -99,8 +99,9 @@ internal sealed class EnsembleHealth(
         foreach (var member in FindAbsent().Where(
             member => vanished.All.All(silo => silo.Number != member.Id) && unreplaced.All(server => server.Id != member.Id)))
         {
+            string place = member.ClientAddress is "" ? ConfigText.HostOf(member.PeerAddress) : member.ClientAddress;
             yield return Finding.Warning(
-                Causes.MissingServer, $"Server {member.Id} at {member.PeerAddress} does not serve clients.",
+                Causes.MissingServer, $"Server {member.Id} at {place} does not serve clients.",
                 "It is a member of the ensemble, but its silo is not registered.", HowToStart(member.Id));
         }
         if (Trends.FindFrequentElections(history) is var (count, within))
@@ -115,7 +116,8 @@ internal sealed class EnsembleHealth(
     private static string Text(TimeSpan time) => $"{(long)time.TotalMilliseconds} ms";
 
     public override IEnumerable<ClusterMember> FindAbsent() =>
-        cluster.Members.Where(member => cluster.Silos.All(silo => silo.Number != member.Id));
+        cluster.Members.Where(member => cluster.Silos.All(silo => silo.Number != member.Id))
+            .Select(member => member with { ClientAddress = cluster.LastAddressOf(member.Id) ?? member.ClientAddress });
 
     private string? ObstacleOf(MemberStatus status) =>
         status.Disk == DiskState.Stalled

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Ensemble.Store;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
@@ -8,6 +9,9 @@ namespace Coordination.Hosting.Ensembles;
 internal sealed class EnsembleView(Guid identity, SiloRole role, IReadOnlyList<SiloRecord> entered, EnsembleStore store)
     : ClusterView(identity, role, entered)
 {
+    // A silo that stops in order leaves the table, and its address is stored only if it is published.
+    private readonly ConcurrentDictionary<int, string> _lastAddresses = new();
+
     /// <summary>A reconfig can change it.</summary>
     public override SiloRole Role => store.State.Find(ServerId)?.Role ?? base.Role;
 
@@ -27,7 +31,14 @@ internal sealed class EnsembleView(Guid identity, SiloRole role, IReadOnlyList<S
     public override bool IsOfRemovedServer(long order) =>
         Silos.Any(silo => silo.Order == order && store.State.Find(silo.Number) is null);
 
-    public override void Update(IReadOnlyList<SiloRecord> entered) => base.Update([.. entered.Select(WithHost)]);
+    public override string? LastAddressOf(int server) => _lastAddresses.GetValueOrDefault(server);
+
+    public override void Update(IReadOnlyList<SiloRecord> entered)
+    {
+        base.Update([.. entered.Select(WithHost)]);
+        foreach (var silo in Silos)
+            _lastAddresses[silo.Number] = silo.Entry.ClientAddress;
+    }
 
     private SiloRecord? SiloOf(int? server) => Silos.LastOrDefault(silo => silo.Number == server);
 

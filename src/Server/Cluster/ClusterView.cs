@@ -70,6 +70,9 @@ internal class ClusterView
     /// its server from the ensemble.</summary>
     public virtual bool IsOfRemovedServer(long order) => false;
 
+    /// <summary>The client address that the last silo of a server had; null if this silo has seen none.</summary>
+    public virtual string? LastAddressOf(int server) => null;
+
     public virtual void Update(IReadOnlyList<SiloRecord> entered)
     {
         _table = Table.Of(entered, _table.Addresses.After(entered));
