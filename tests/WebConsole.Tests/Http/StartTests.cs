@@ -71,6 +71,27 @@ public sealed class StartTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Tool_ends_the_access_of_a_user_who_is_removed_from_its_file()
+    {
+        var console = await servers.GetAsync();
+        using var folder = new TemporaryDirectory();
+        string file = folder.Combine("users"), kept = $"second:{PasswordOf("second")}\n";
+        await File.WriteAllTextAsync(file, $"{kept}editor:{PasswordOf("editor")}\n");
+        await using var tool = new ToolProcess(["--servers", console.Server.HostAndPort, "--timeout", "60", "--users-file", file]);
+        var url = await tool.ReadUrlAsync();
+        using ApiClient browser = new(url), editor = new(url, "editor"), second = new(url, "second");
+        string cookie = await browser.LogInAsync("editor");
+        (await browser.GetAsync("/tree/zookeeper", cookie)).Expect(200);
+        (await editor.GetAsync("znodes/zookeeper")).Expect(200);
+
+        await File.WriteAllTextAsync(file, kept);
+
+        await Wait.UntilAsync(async () => (await browser.GetAsync("/tree/zookeeper", cookie)).Status == 401, () => tool.Output);
+        (await editor.GetAsync("znodes/zookeeper")).Expect(401);
+        (await second.GetAsync("znodes/zookeeper")).Expect(200);
+    }
+
+    [Fact]
     public async Task Only_the_operator_has_the_identity_of_the_tool()
     {
         var console = await servers.GetAsync();
