@@ -28,7 +28,7 @@ internal sealed class ConsoleServices(IConsoleServer server, ConsoleSettings set
 
     public Submissions Submissions { get; } = new();
 
-    public ResultMessages Results { get; } = new(settings.CookieKey);
+    public ResultMessages Results { get; } = new(settings.CookieKey, settings.PathPrefix);
 
     /// <summary>Limits the large forms without a login that are in memory.</summary>
     public SemaphoreSlim LargeFormsOfVisitors { get; } = new(MaxLargeForms);

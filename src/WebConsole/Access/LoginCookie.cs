@@ -16,6 +16,9 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
     // changes with the prefix, because logging out does not delete a cookie with another path.
     private string Name => field ??= $"coordination-{Sign("name" + prefix.Value)[..8]}";
 
+    public static CookieOptions OptionsOf(HttpContext http, PathPrefix prefix) =>
+        new() { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = RequestOrigin.IsSecure(http.Request), Path = prefix.Root };
+
     public void Set(HttpContext http, ConsoleUser user)
     {
         long end = _ended.ChooseEnd(user, (DateTimeOffset.UtcNow + _lifetime).ToUnixTimeSeconds());
@@ -72,6 +75,5 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
     private string Sign(string text) => Convert.ToHexStringLower(
         HMACSHA256.HashData(HMACSHA256.HashData(key.Span, "console login"u8), Encoding.UTF8.GetBytes(text)));
 
-    private CookieOptions Options(HttpContext http) =>
-        new() { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = RequestOrigin.IsSecure(http.Request), Path = prefix.Root };
+    private CookieOptions Options(HttpContext http) => OptionsOf(http, prefix);
 }

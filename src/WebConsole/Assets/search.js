@@ -1,4 +1,4 @@
-import { refresh } from "./refresh.js";
+import { refresh, showStatus } from "./refresh.js";
 
 // Searches while the user types. A form names the element with its results in data-updates. Without scripts, Enter submits it.
 for (const form of document.querySelectorAll("form[data-updates]")) {
@@ -7,6 +7,8 @@ for (const form of document.querySelectorAll("form[data-updates]")) {
   form.addEventListener("input", () => {
     clearTimeout(timer);
     request?.abort();
+    document.getElementById(form.dataset.updates).ariaBusy = "true";
+    showStatus("Searching… The page still shows the earlier results.");
     timer = setTimeout(async () => {
       request = new AbortController();
       const url = new URL(form.getAttribute("action"), location.href);

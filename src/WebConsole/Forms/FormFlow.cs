@@ -18,15 +18,16 @@ internal sealed partial class FormFlow(Func<ConsoleRequest, Task<FormOutcome>> s
 
     /// <summary>Removes the fields that a page must not send again.</summary>
     public static FormFields TypedOf(FormFields sent) =>
-        sent.Without(IdField, FormLogin.NameField, FormLogin.PasswordField, FormLogin.ResumeField);
+        sent.Without(IdField, Question.Decline, FormLogin.NameField, FormLogin.PasswordField, FormLogin.ResumeField);
 
     public async Task HandleAsync(ConsoleRequest request)
     {
         var sent = await request.ReadFieldsAsync();
         request.Form = TypedOf(sent);
         if (sent.Has(FormLogin.ResumeField))
-        {
             request.Error = "Nothing was changed, because you were not logged in. Send the form again.";
+        if (sent.Has(FormLogin.ResumeField) || sent.Has(Question.Decline))
+        {
             await showAgain(request);
             return;
         }
@@ -52,7 +53,7 @@ internal sealed partial class FormFlow(Func<ConsoleRequest, Task<FormOutcome>> s
         if (outcome is not FormOutcome.Done(var url, var message))
             return ((FormOutcome.Next)outcome).ShowAsync(request);
         string repetition = isRepeated ? " The form was sent again, but applied only once." : "";
-        request.Http.Response.SeeOther(request.Services.Results.AddTo(url, message + repetition));
+        request.Services.Results.Redirect(request.Http, url, message + repetition);
         return Task.CompletedTask;
     }
 

@@ -20,6 +20,9 @@ internal abstract record FormOutcome
 public sealed record Question(string Title, string Text, string Button, FormFields Fields)
 {
     public const string Confirm = "confirm";
+
+    /// <summary>Shows the form again, with its text.</summary>
+    public const string Decline = "decline";
 }
 
 /// <summary>Interrupts the submission of a form before its first write, to ask the user.</summary>

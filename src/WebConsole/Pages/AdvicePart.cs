@@ -14,8 +14,7 @@ internal sealed partial record AdvicePart(string Text, bool IsCommand, string? U
         "jobs" => "/jobs",
         "queues" or "dead-letters" => "/queues",
         "du" => "/size",
-        "top" => "/top",
-        "restrict" => "/restrictions",
+        "top" or "restrict" => "/top",
         _ => null,
     };
 

@@ -34,6 +34,9 @@ public sealed record PageFrame(string Server, string Path, string Url, string? U
     /// <summary>What the form that has led to this page has done; null if there was none.</summary>
     public string? Result { get; init; }
 
+    /// <summary>Whether the page is the response to a form, so that the browser cannot fetch it again.</summary>
+    public bool IsPosted { get; init; }
+
     /// <summary>Why the form of this page has had no effect; null if it was not sent.</summary>
     public string? Error { get; init; }
 
@@ -69,7 +72,8 @@ internal sealed class PageRenderer(ILoggerFactory loggers)
             MayBeOutdated = request.MayBeOutdated,
             HasHistory = request.Server.History is not null,
             HasOrleansDashboard = request.Services.Settings.OrleansDashboard is not null,
-            Result = request.Services.Results.Read(request),
+            Result = request.Services.Results.Take(request),
+            IsPosted = HttpMethods.IsPost(request.Http.Request.Method),
             Error = request.Error,
             Typed = request.Form,
         };

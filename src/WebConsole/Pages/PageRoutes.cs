@@ -70,8 +70,11 @@ internal static class PageRoutes
     // The target of the form in which the user types a path.
     private static Task OpenAsync(ConsoleRequest request)
     {
+        // A name can begin or end with a space, so only the spaces before the first slash are no part of the path.
+        string typed = request.Query("path");
+        typed = typed.TrimStart().StartsWith('/') ? typed.TrimStart() : typed;
         // The browser would resolve dot segments in the new URL, and show another znode.
-        string path = RequestPaths.Check("/" + request.Query("path").Trim().Trim('/'));
+        string path = RequestPaths.Check("/" + typed.Trim('/'));
         request.Http.Response.SeeOther(request.Query("page") == "history" ? Urls.Of("history", path) : Urls.Tree(path));
         return Task.CompletedTask;
     }

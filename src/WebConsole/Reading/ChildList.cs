@@ -1,4 +1,3 @@
-using System.Text;
 using Coordination.Inspection.Searching;
 using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Servers;
@@ -58,7 +57,7 @@ public sealed record ChildList(IReadOnlyList<ListedZnode> Znodes, bool HasMore, 
                 return null;
             return new ListedZnode(znode.Path[prefix..], znode.Stat)
             {
-                Match = match is { Lines: [var line, ..] } ? ValuePreview.Of(Encoding.UTF8.GetBytes(line.Text)) : null,
+                Match = match is { Lines: [var line, ..] } ? ValuePreview.Around(search, line.Text) : null,
             };
         }
     }

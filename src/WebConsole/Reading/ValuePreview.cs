@@ -11,8 +11,20 @@ public sealed record ValuePreview(string Text, string? Format)
     private const int MaxCharacters = 120;
     private const int MaxBytes = 12;
 
+    // A narrow column shows only the first few dozen characters.
+    private const int CharactersBeforeMatch = 12;
+
     // Indented data needs more bytes than the preview has characters.
     private const int MaxExamined = 4096;
+
+    /// <summary>The part of a line in which a search has found its text.</summary>
+    internal static ValuePreview Around(string text, string line)
+    {
+        int start = Math.Max(0, line.IndexOf(text, StringComparison.OrdinalIgnoreCase) - CharactersBeforeMatch);
+        if (start > 0 && char.IsLowSurrogate(line[start]))
+            start--;
+        return Of(Encoding.UTF8.GetBytes(start == 0 ? line : $"…{line.AsSpan(start)}"));
+    }
 
     internal static ValuePreview Of(ReadOnlySpan<byte> data)
     {

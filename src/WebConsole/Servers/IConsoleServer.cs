@@ -22,6 +22,9 @@ internal interface IConsoleServer
 
     CoordinationClientOptions ClientOptionsFor(Visitor visitor);
 
+    /// <summary>Whether the visitor may end sessions and restrict clients through this console.</summary>
+    bool MayAdminister(ConsoleRequest request) => false;
+
     /// <summary>Returns the changes of the request's path, as <see cref="ICoordinationClient.WatchChangesAsync"/> does.</summary>
     IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
         ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken) =>

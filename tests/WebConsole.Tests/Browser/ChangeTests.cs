@@ -187,15 +187,40 @@ public sealed class ChangeTests(SharedServers servers)
         string root = await console.CreateRootAsync("""{"a":"😀 \\uD83D\\uDE00"}""");
         await console.Client.CreateAsync($"{root}/padded ", "");
         await using var tab = await servers.OpenAsync(console, "editor");
-        await tab.GoAsync($"/open?path=+{root}+");
+        await tab.GoAsync($"/open?path=+{root}");
         await Expect(tab["#data"]).ToContainTextAsync("""😀 \\uD83D\\uDE00""");
         await Expect(tab.Link("padded␣")).ToBeVisibleAsync();
+        await tab.GoAsync($"/size{root}");
+        await Expect(tab.Link("padded␣")).ToBeVisibleAsync();
+        Assert.Equal(200, await tab.GoAsync($"/open?path={root}/padded+"));
+        await Expect(tab["h1"]).ToHaveTextAsync($"{root}/padded␣");
         Assert.Equal(400, await tab.GoAsync("/delete/zookeeper"));
         foreach (string page in (string[])["jobs", "queues", "locks"])
         {
             await tab.GoAsync($"/{page}{root}?search=typo");
             await tab.ShowsAsync("contains this text");
         }
+    }
+
+    [Theory]
+    [InlineData("copy", "cp")]
+    [InlineData("rename", "mv")]
+    public async Task Subtree_that_exceeds_a_request_gets_no_summary(string action, string command)
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await console.Client.CreateAsync($"{root}/a", "");
+        // The paths and the data alone would fit.
+        await Task.WhenAll(
+            Enumerable.Range(0, 1000).Select(i => console.Client.CreateAsync($"{root}/a/{i}", new byte[1000]).AsTask()));
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/{action}{root}/a");
+        await tab.Field("New path").FillAsync($"{root}/b");
+
+        await tab.PressAsync("Review");
+
+        await Expect(tab.Alert).ToContainTextAsync($"use the command coordination {command}");
+        await console.Client.DeleteRecursiveAsync(root);
     }
 
     [Fact]

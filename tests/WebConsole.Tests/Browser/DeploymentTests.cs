@@ -9,24 +9,29 @@ namespace Coordination.WebConsole.Tests.Browser;
 public sealed class DeploymentTests(SharedServers servers)
 {
     [Fact]
-    public async Task Forms_work_on_each_silo_of_a_cluster_on_PostgreSQL()
+    public async Task Forms_work_with_three_silos_on_PostgreSQL_behind_a_proxy_with_TLS()
     {
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{PasswordOf("editor")}");
-        int[] ports = [FreePort.Take(), FreePort.Take()];
+        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with
         {
-            Silos = 2,
+            Silos = 3,
             ForwardsWrites = true,
             NeedsNewProcesses = true,
-            Arguments = silo => ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users")],
+            Arguments = silo =>
+                ["--http-port", $"{ports[silo]}", "--console", "true", "--console-users-file", folder.Combine("users")],
         });
-        foreach (int port in ports)
-        {
-            await using var tab = await servers.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
-            await tab.LogInAsync("editor");
-            await RestoreAndRenameAsync(tab, "", $"queue-{port}");
-        }
+        // Each request goes to the next silo, also that for the result of a form.
+        await using var nginx = await Nginx.StartWithTlsAsync(ports);
+        await using var tab = await servers.OpenAsync(new UriBuilder(nginx.Url) { Scheme = "https" }.Uri);
+        await tab.LogInAsync("editor");
+
+        await RestoreAndRenameAsync(tab, "", "queue");
+
+        Assert.True(Assert.Single(await tab.Page.Context.CookiesAsync()).Secure);
+        await tab.GoAsync("/cluster");
+        await Expect(tab["#cluster td[data-label=Role] .good"]).ToHaveCountAsync(3);
     }
 
     [Fact]

@@ -103,8 +103,10 @@ public sealed class FormTests(SharedServers servers)
 
         string[] urls = [.. replies.Select(static reply => reply.Expect(303).Header("Location")!)];
         Assert.Single(urls.DistinctBy(static url => url.Split('?')[0]));
-        Assert.Contains($"{result}. The form was sent again", (await api.GetAsync(urls[^1])).Expect(200).Text);
-        Assert.DoesNotContain("id=\"result\"", (await api.GetAsync(urls[^1].Replace(result, "Forged"))).Text);
+        string cookie = $"Cookie: {replies[^1].Header("Set-Cookie")!.Split(';')[0]}";
+        Assert.Contains($"{result}. The form was sent again", (await api.GetAsync(urls[^1], cookie)).Expect(200).Text);
+        Assert.DoesNotContain("id=\"result\"", (await api.GetAsync(urls[^1], cookie[..^4])).Text);
+        Assert.DoesNotContain("id=\"result\"", (await api.GetAsync(urls[0], cookie)).Text);
 
         Task<Reply> SendAsync(string body) =>
             api.SendAsync("POST", $"/{action}{root}", new StringContent(body, null, "application/x-www-form-urlencoded"));
@@ -219,6 +221,10 @@ public sealed class FormTests(SharedServers servers)
         await tab.Field("Address or login").FillAsync("127.0.0.1");
         await tab.PressAsync("Block");
         await tab.ShowsAsync("Restrict your own address?");
+        await tab.PressAsync("Cancel");
+        await Expect(tab.Field("Address or login")).ToHaveValueAsync("127.0.0.1");
+        await tab.ShowsAsync("No client is limited or blocked.");
+        await tab.PressAsync("Block");
         await tab.PressAsync("Block");
         await Expect(tab["#result"]).ToHaveTextAsync("ip:127.0.0.1 is blocked.");
 
@@ -230,6 +236,9 @@ public sealed class FormTests(SharedServers servers)
         await Wait.UntilAsync(ReportsBlockAsync);
         await tab.PressAsync("Lift");
         Assert.False(await ReportsBlockAsync());
+        await tab.Page.GoBackAsync();
+        await tab.ShowsAsync("No client is limited or blocked.");
+        await Expect(tab["#result"]).ToHaveCountAsync(0);
 
         async Task<bool> ReportsBlockAsync() => (await super.GetAsync("top")).Expect(200).Text.Contains("block");
     }

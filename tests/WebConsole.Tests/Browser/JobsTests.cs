@@ -23,7 +23,7 @@ public sealed class JobsTests(SharedServers servers)
 
         await tab.GoAsync($"/jobs{root}");
         await Expect(tab["td[data-label=Job] a"]).ToHaveTextAsync(["archive", "invoices", "reindex", "backup", "export"]);
-        await Expect(Cell("backup", "Job")).ToContainTextAsync("every 1.00:00:00");
+        await Expect(Cell("backup", "Job")).ToContainTextAsync("every 1 day");
         await Expect(Cell("backup", "Last tick")).ToContainTextAsync(Midnight(0));
         await Expect(Cell("backup", "Result")).ToHaveTextAsync(new Regex(@"succeeded\s+after [\d.]+ s\s+batch-1:2291"));
         await Expect(Cell("backup", "Next tick")).ToContainTextAsync(Midnight(1));
@@ -32,6 +32,8 @@ public sealed class JobsTests(SharedServers servers)
         await Expect(Cell("export", "Running")).ToContainTextAsync($"batch-2:2292 tick {Midnight(0)}");
         await Expect(Cell("reindex", "Running")).ToContainTextAsync("waits for a takeover");
         await Expect(Cell("archive", "Next tick").Locator("[data-state=overdue]")).ToHaveTextAsync("overdue");
+        await Expect(Cell("archive", "Next tick")).ToContainTextAsync("No instance of the job seems to run.");
+        await Expect(Cell("export", "Next tick")).Not.ToContainTextAsync("No instance");
 
         await tab.Field("Search paths").FillAsync("ORDERS");
         await Expect(tab["section h2"]).ToHaveTextAsync([$"{root}/shards/orders partitions"]);
@@ -311,7 +313,7 @@ public sealed class JobsTests(SharedServers servers)
         await tab.GoAsync($"/job{path}");
 
         await tab.PressAsync("Run now");
-        await tab.ShowsAsync("waits for a retry");
+        await Expect(tab["#open [data-label=State]"]).ToContainTextAsync("waits for a retry");
         await tab.PressAsync("Cancel");
 
         await Expect(tab["#results"]).ToContainTextAsync("cancelled by an operator after: no input");
@@ -336,6 +338,24 @@ public sealed class JobsTests(SharedServers servers)
         await tab.PressAsync("Put back all on this page");
         await tab.ShowsAsync("no dead letters");
         Assert.True(await (await Wait.ForAsync(queue.TakeAsync())).CompleteAsync());
+    }
+
+    [Fact]
+    public async Task Dead_letters_show_their_names_and_leave_room_for_reasons()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        var queue = new DistributedQueue(console.Client, $"{root}/queue", $"{root}/claims", new() { MaxAttempts = 1 });
+        await queue.PutAsync(System.Text.Encoding.UTF8.GetBytes(new string('W', 2000)));
+        await (await queue.TakeAsync()).FailAsync(SampleSchedulers.Failure);
+        var letter = await new DeadLetters(console.Client, $"{root}/queue").ReadAsync().SingleAsync();
+        await using var tab = await servers.OpenAsync(console, "viewer");
+
+        await tab.GoAsync($"/dead-letters{root}/queue");
+
+        await Expect(tab["#letters"]).ToContainTextAsync(letter.Name);
+        Assert.InRange((await tab["td[data-label=Reason]"].BoundingBoxAsync())!.Width, 280, 1200);
+        await Expect(tab["main button:visible"]).ToHaveCountAsync(0);
     }
 
     [Fact]

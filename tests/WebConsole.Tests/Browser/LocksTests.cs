@@ -94,7 +94,8 @@ public sealed class LocksTests(SharedServers servers)
 
         await tab.GoAsync($"/locks{root}");
         await tab.FollowAsync(id);
-        await tab.FollowAsync("End session");
+        await Expect(tab.Link("End session")).ToHaveCountAsync(0);
+        Assert.Equal(403, await tab.GoAsync($"/session/end?id={id}"));
         await Expect(tab.Alert).ToContainTextAsync("Only an administrator");
         await tab.LogInAsync("super");
         await tab.Page.ReloadAsync();

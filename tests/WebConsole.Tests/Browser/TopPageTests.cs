@@ -30,4 +30,30 @@ public sealed class TopPageTests(SharedServers servers)
         await tab.FollowAsync("Top");
         await Expect(tab["h1"]).ToHaveTextAsync("Busiest clients and paths");
     }
+
+    [Fact]
+    public async Task Only_an_administrator_gets_links_to_restrict_clients()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await using var poller = await console.ConnectAsync(name: "poller");
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/top{root}");
+        await PollUntilAsync(async () => await tab["#clients"].CountAsync() == 1);
+        await Expect(tab["main a[href^='/restrictions']"]).ToHaveCountAsync(0);
+
+        await tab.LogInAsync("super");
+        await PollUntilAsync(async () => await tab.Link("Restrict").CountAsync() > 0);
+        await tab.Page.ReloadAsync();
+        await Expect(tab.Link("Restrict a client")).ToBeVisibleAsync();
+        await tab.FollowAsync("Restrict");
+
+        await Expect(tab.Field("Address or login")).ToHaveValueAsync("ip:127.0.0.1");
+
+        Task PollUntilAsync(Func<Task<bool>> condition) => Wait.UntilAsync(async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => poller.ExistsAsync(root).AsTask()));
+            return await condition();
+        });
+    }
 }

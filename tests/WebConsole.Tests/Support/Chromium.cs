@@ -34,7 +34,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
             BaseURL = url.ToString(),
             ViewportSize = new() { Width = 1200, Height = 700 },
             // The browser does not know the authority of a test.
-            IgnoreHTTPSErrors = certificate is not null,
+            IgnoreHTTPSErrors = url.Scheme == Uri.UriSchemeHttps,
             ClientCertificates = certificate is null ? null : [Convert(url, certificate)],
         });
         context.SetDefaultTimeout((float)Wait.Timeout.TotalMilliseconds);

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Coordination.WebConsole.Tests.Support;
 
@@ -21,6 +23,23 @@ public sealed class Nginx : IAsyncDisposable
 
     /// <param name="locations">The content of the server block.</param>
     public static Task<Nginx> StartAsync(string locations) => StartAsync(nginx => nginx.Configure(locations));
+
+    /// <summary>Accepts TLS at the port of <see cref="Url"/>, and passes the requests to some local ports in turn.</summary>
+    public static Task<Nginx> StartWithTlsAsync(IEnumerable<int> ports) => StartAsync(nginx =>
+    {
+        using var authority = new TestAuthority("authority");
+        using var certificate = authority.Sign("CN=localhost");
+        using var key = (AsymmetricAlgorithm?)certificate.GetECDsaPrivateKey() ?? certificate.GetRSAPrivateKey()!;
+        string file = nginx._folder.Combine("proxy.pem");
+        File.WriteAllText(file, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}");
+        string silos = string.Concat(ports.Select(static port => $"server 127.0.0.1:{port}; "));
+        string configuration = nginx.Configure($$"""
+            ssl_certificate {{file}}; ssl_certificate_key {{file}};
+            location / { proxy_pass http://silos; proxy_set_header X-Forwarded-Proto $scheme; }
+            """);
+        return configuration.Replace($"listen {nginx.Url.Authority}", $"listen {nginx.Url.Authority} ssl")
+            .Replace("http {", $"http {{ upstream silos {{ {silos}}}");
+    });
 
     /// <summary>Starts with the configuration of the Compose files. A group of servers stands in for Docker's DNS.</summary>
     /// <param name="servers">The content of the upstream block.</param>

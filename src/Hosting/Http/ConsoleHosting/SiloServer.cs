@@ -12,6 +12,7 @@ using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Servers;
 using Coordination.ZooKeeperFrontend;
 using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.Control;
 using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
@@ -51,6 +52,9 @@ internal sealed class SiloServer : IConsoleServer
             MaxRequestLength, visitor.IsOperator),
         LongestReply = Math.Max(64 << 20, 2 * MaxRequestLength),
     };
+
+    public bool MayAdminister(ConsoleRequest request) => request.Visitor.User is { IsReadOnly: false }
+        && _services.GetRequiredService<Administrators>().Include(IdentitiesOf(request));
 
     public IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
         ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken)

@@ -20,7 +20,7 @@ public sealed record DeadLettersModel(
             throw ConsoleException.BadRequest("The parameter 'after' must be the name of a dead letter.");
         var client = await request.GetClientAsync();
         // An empty queue has no znodes, so a form can have removed the last one.
-        var letters = request.Services.Results.Read(request) is null && request.Error is null
+        var letters = request.Query(ResultMessages.Parameter).Length == 0 && request.Error is null
             ? await DeadLetterCommand.FindAsync(client, request.Path, request.Token)
             : new DeadLetters(client, request.Path);
         var read = await letters.ReadAfterAsync(after, MaxShown + 1, request.Token)

@@ -9,9 +9,12 @@ public sealed class RestrictionsModel
 {
     internal IReadOnlyList<Restriction> All { get; private init; } = [];
 
+    /// <summary>The client that a link has chosen; empty for none.</summary>
+    internal string Chosen { get; private init; } = "";
+
     internal static async Task ShowAsync(ConsoleRequest request) =>
         await request.Services.Pages.ShowAsync<RestrictionsPage, RestrictionsModel>(
-            request, new RestrictionsModel { All = (await Restricting.ListAsync(request)).Restrictions });
+            request, new() { All = (await Restricting.ListAsync(request)).Restrictions, Chosen = request.Query("client") });
 
     internal static async Task<FormOutcome> SubmitAsync(ConsoleRequest request)
     {

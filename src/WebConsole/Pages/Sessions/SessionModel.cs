@@ -8,6 +8,8 @@ public sealed record SessionModel(SessionInfo Session, IReadOnlyList<string> Eph
 {
     private const int MaxEphemerals = 500;
 
+    internal bool MayEnd { get; private init; }
+
     internal static async Task<SessionModel> ReadAsync(ConsoleRequest request)
     {
         long id = Ids.Parse(request.Query("id"), "The session");
@@ -18,6 +20,9 @@ public sealed record SessionModel(SessionInfo Session, IReadOnlyList<string> Eph
         var session = list.Sessions.FirstOrDefault(session => session.Id == name);
         return session is null && ephemerals.Count == 0
             ? throw new ConsoleException(StatusCodes.Status404NotFound, $"The session {name} has ended.")
-            : new SessionModel(session ?? new SessionInfo(name), ephemerals, hasMore, list.Notes);
+            : new SessionModel(session ?? new SessionInfo(name), ephemerals, hasMore, list.Notes)
+            {
+                MayEnd = request.Server.MayAdminister(request),
+            };
     }
 }

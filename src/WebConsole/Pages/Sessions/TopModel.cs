@@ -13,6 +13,8 @@ public sealed class TopModel
 
     internal TopReport Report { get; }
 
+    internal bool MayRestrict { get; private init; }
+
     internal static string NameOf(TopOrder order) => order.ToString().ToLowerInvariant();
 
     internal static async Task<TopModel> ReadAsync(ConsoleRequest request)
@@ -23,7 +25,8 @@ public sealed class TopModel
         if (index < 0)
             throw ConsoleException.BadRequest($"The parameter by must be one of {string.Join(", ", orders.Select(NameOf))}.");
         var query = new TopQuery(request.Path, orders[index], request.Number("limit", DefaultLimit, min: 1, TopQuery.MaxLimit));
-        return new(query, await (await request.GetClientAsync()).SendAsync(new TopRequest(query), request.Token));
+        var report = await (await request.GetClientAsync()).SendAsync(new TopRequest(query), request.Token);
+        return new(query, report) { MayRestrict = request.Server.MayAdminister(request) };
     }
 
     /// <summary>The URL of this page with another path, order or limit.</summary>
