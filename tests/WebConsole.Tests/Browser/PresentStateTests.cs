@@ -30,7 +30,9 @@ public sealed class PresentStateTests(SharedServers servers)
         await FailAsync("second failure");
         await Expect(tab.Main).ToContainTextAsync(new Regex("second failure|This page shows the state of"));
 
-        await tab["summary"].PressAsync("Shift+Tab");
+        // After a key, the browser treats the next focus as that of the keyboard.
+        await tab.Page.Keyboard.PressAsync("Escape");
+        await tab["summary"].FocusAsync();
         await Expect(tab["#status"]).ToHaveTextAsync(s_old);
         await Expect(tab["#status"]).ToBeInViewportAsync();
         await FailAsync("third failure");
