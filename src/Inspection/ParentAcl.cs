@@ -40,16 +40,12 @@ internal sealed record ParentAcl(string Path, IReadOnlyList<Acl>? Entries, strin
     }
 
     /// <summary>Chooses the ACL of the missing parents between this znode and a new one.</summary>
-    /// <remarks>The new znode's own ACL does not suffice for its parents, since it need not let this client create children. The
-    /// ACL of this znode does.</remarks>
+    /// <remarks>They get no entry of the new znode, because its later siblings would inherit that. The new znode's ACL is used only
+    /// if this one cannot be copied, and if it lets a client create children.</remarks>
     /// <param name="named">The ACL that the caller has named for the new znode; null for none.</param>
     /// <returns>Null if there is no such ACL.</returns>
-    public IReadOnlyList<Acl>? ForParents(IReadOnlyList<Acl>? named)
-    {
-        if (Entries is null)
-            return named?.Any(static entry => entry.Permissions.HasFlag(Permissions.Create)) == true ? named : null;
-        return named is null || DerivedAcl.IsOpen(named) || DerivedAcl.IsOpen(Entries) ? Entries : [.. Entries.Union(named)];
-    }
+    public IReadOnlyList<Acl>? ForParents(IReadOnlyList<Acl>? named) =>
+        Entries ?? (named?.Any(static entry => entry.Permissions.HasFlag(Permissions.Create)) == true ? named : null);
 
     /// <exception cref="OperationException">The client cannot copy the ACL.</exception>
     public IReadOnlyList<Acl> Copy(string remedy) => Entries ?? throw Failure(remedy);

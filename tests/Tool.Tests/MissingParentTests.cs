@@ -12,7 +12,8 @@ public sealed class MissingParentTests(Servers servers)
 
     [Theory]
     [InlineData(ServerKind.Silo, "sasl:ann:cdrwa", "sasl:ann:cdrwa\n")]
-    [InlineData(ServerKind.ZooKeeper, "world:anyone:r", "sasl:ann:cdrwa\nworld:anyone:r\n")]
+    [InlineData(ServerKind.ZooKeeper, "world:anyone:r", "sasl:ann:cdrwa\n")]
+    [InlineData(ServerKind.Silo, "world:anyone:cdrw", "sasl:ann:cdrwa\n")]
     public async Task Parents_below_a_protected_root_are_protected(ServerKind server, string acl, string expected)
     {
         await using var stranger = await CoordinationClient.ConnectAsync(servers[server]);
