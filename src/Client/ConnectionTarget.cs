@@ -56,6 +56,7 @@ internal sealed partial record ConnectionTarget(IReadOnlyList<ServerAddress> Ser
     private static ServerAddress ParseServer(string text) =>
         ServerAddress.TryParse(text) ?? throw new FormatException($"'{text}' needs a host, and a valid port or none");
 
-    [GeneratedRegex(@"^[^/]*/.*,\s*([A-Za-z0-9._-]+|\[[^\],]+\])(:[0-9]+\s*(,|$)|(:[0-9]+)?/)")]
+    // After a semicolon or a space, only a port shows that the text is a server.
+    [GeneratedRegex(@"^[^/]*/.*(,\s*([A-Za-z0-9._-]+|\[[^\],]+\])(:[0-9]+\s*(,|$)|(:[0-9]+)?/)|[; ][A-Za-z0-9._-]+:[0-9]+(/|$))")]
     private static partial Regex FurtherServer();
 }

@@ -1,5 +1,6 @@
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
+using Coordination.Spelling;
 
 namespace Coordination.Hosting.Options;
 
@@ -9,6 +10,7 @@ namespace Coordination.Hosting.Options;
 internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
 {
     private const string Remove = "Remove the line to start without it";
+    private const int MaxMistakes = 2;
 
     /// <summary>Whether the servers of the file are an ensemble that the silo follows, and not other silos.</summary>
     private bool IsFollower { get; init; }
@@ -23,7 +25,7 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
     }
 
     public IEnumerable<Finding> Find() =>
-        [.. OfSecurePort(), .. OfAdminServer(), .. OfQuorum(), .. OfLogins(), .. OfMisspellings()];
+        [.. OfSecurePort(), .. OfAdminServer(), .. OfQuorum(), .. OfLogins(), .. OfMisspellings(), .. OfFlags(), .. OfServers()];
 
     private bool IsSet(Option option) => option.Text(values) is not null;
 
@@ -107,6 +109,22 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
         let meant = OptionNames.Nearest(name)
         where meant is not null && EssentialOptions.IsProtective(meant)
         select new Finding(name, $"this line has no effect, but resembles --{meant}. Correct its name, or remove it");
+
+    // ZooKeeper reads any other text as false.
+    private IEnumerable<Finding> OfFlags() =>
+        from setting in file.Settings
+        let name = OptionNames.Find(setting.Key)
+        where name is not null && EssentialOptions.IsProtective(name) && file[setting.Key] is not null
+        where KnownOptions.All.Any(option => option is FlagOption && option.Name == name)
+        where FlagOption.Parse(OptionValues.Clean(setting.Value)) is null
+        select new Finding(setting.Key, "the value is neither true nor false. Write one of them, with nothing after it");
+
+    // Without its servers, each silo would serve alone.
+    private IEnumerable<Finding> OfServers() =>
+        from name in file.Settings.Keys
+        where name.Split('.') is [not "server" and var word, var id] && id.Length > 0 && id.All(char.IsAsciiDigit)
+            && EditDistance.Between(word.ToLowerInvariant(), "server") <= MaxMistakes
+        select new Finding(name, "this line has no effect, but resembles server.ID. Correct its name, or remove it");
 
     private IEnumerable<Finding> OfRevocation(string prefix) =>
         from name in (string[])[$"{prefix}.crl", $"{prefix}.ocsp"]

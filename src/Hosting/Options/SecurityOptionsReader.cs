@@ -40,6 +40,10 @@ internal static class SecurityOptionsReader
             throw new OptionException($"--enforce-auth-schemes contains {unknown}, but must be a list of {string.Join(", ", _schemes)}");
         if (isEnforced && schemes.Count == 0)
             throw new OptionException("--enforce-auth-enabled needs --enforce-auth-schemes");
+        bool isUndecided = KnownOptions.EnforceAuthEnabled.Text(values) is null
+            && !KnownOptions.SessionRequireClientSaslAuth.Read(values);
+        if (isUndecided && schemes.Count > 0)
+            throw new OptionException("--enforce-auth-schemes has no effect by itself: set --enforce-auth-enabled true or false");
         if (!isEnforced)
             schemes.Clear();
         // As in ZooKeeper, no other scheme can replace a required SASL login.

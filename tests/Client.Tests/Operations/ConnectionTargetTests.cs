@@ -29,6 +29,8 @@ public sealed class ConnectionTargetTests
     [Theory]
     [InlineData("a:2181/shop,b:2181/shop")]
     [InlineData("a/shop, b/shop")]
+    [InlineData("a:2181/shop;b:2181/shop")]
+    [InlineData("a:2181/shop b:2181")]
     [InlineData("a:2181/shop,b:2181")]
     [InlineData("[::1]:2181/shop,[::2]:2181/shop")]
     public void Root_with_further_servers_is_rejected(string text) =>

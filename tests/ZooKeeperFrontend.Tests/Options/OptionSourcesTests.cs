@@ -134,6 +134,17 @@ public sealed partial class OptionSourcesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("sessionRequireClientSASLAuth=ture", "neither true nor false")]
+    [InlineData("enforce.auth.enabled=true # on", "neither true nor false")]
+    [InlineData("sever.1=127.0.0.1:2888:3888", "resembles server.ID")]
+    public void Slip_that_would_open_or_split_the_service_is_rejected(string line, string message)
+    {
+        string file = _folder.Combine("zoo.cfg");
+        File.WriteAllText(file, $"clientPort=2181\n{line}\n");
+        Assert.Contains(message, Assert.Throws<OptionException>(() => Read("", ["--zoo-cfg", file])).Message);
+    }
+
+    [Theory]
     [InlineData("--client-address")]
     [InlineData("--secure-client-address")]
     public void Addresses_of_clients_are_hidden_from_other_machines(string option)

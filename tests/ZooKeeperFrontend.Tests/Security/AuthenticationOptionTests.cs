@@ -19,6 +19,7 @@ public sealed class AuthenticationOptionTests
     [InlineData("--audit-file needs --audit-enable true", "--audit-file", "audit.log")]
     [InlineData("--enforce-auth-enabled is 2, but", "--enforce-auth-enabled", "2")]
     [InlineData("--enforce-auth-enabled needs --enforce-auth-schemes", "--enforce-auth-enabled", "true")]
+    [InlineData("--enforce-auth-schemes has no effect by itself", "--enforce-auth-schemes", "digest")]
     [InlineData("--enforce-auth-schemes contains world, but must be a list of digest, ip, sasl", "--enforce-auth-schemes", "digest,world")]
     [InlineData("--session-require-client-sasl-auth is x, but", "--session-require-client-sasl-auth", "x")]
     [InlineData("clients must authenticate with SASL, but --sasl-users-file is not set", "--session-require-client-sasl-auth", "true")]
