@@ -1,3 +1,5 @@
+using Coordination.Tool.Commands;
+
 namespace Coordination.Tool;
 
 /// <summary>The standard streams and the variables of a command. Tests replace them, to run commands without starting a process
@@ -23,5 +25,8 @@ internal sealed record ToolHost(Stream? Input, Stream? Output, TextWriter? Error
         return ToolProgram.RunAsync(arguments);
     }
 
-    public Stream OpenStandardInput() => Input ?? Console.OpenStandardInput();
+    /// <exception cref="ToolException">A script is read from there. Its reader has already taken an unknown part.</exception>
+    public Stream OpenStandardInput() => Input ?? (ScriptInput.LineNumber == 0
+        ? Console.OpenStandardInput()
+        : throw new ToolException(ExitCode.Usage, "standard input has the script, so name a file instead of -"));
 }

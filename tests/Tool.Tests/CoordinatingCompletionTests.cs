@@ -84,7 +84,7 @@ public sealed class CoordinatingCompletionTests(Servers servers)
             "127.0.0.1:1", "create '/from file' \"a 'b'\"\n\n# a comment\nget /from\\ file\nstat /missing\n"u8.ToArray(),
             "shell", "--servers", servers[ServerKind.ZooKeeper]);
         Assert.Equal("/from file\na 'b'", run.Text);
-        Assert.Equal("coordination: /missing does not exist\n", run.Error);
+        Assert.Equal("coordination: /missing does not exist\nThe script has stopped at line 5.\n", run.Error);
         Assert.Equal(3, run.ExitCode);
     }
 
@@ -104,6 +104,8 @@ public sealed class CoordinatingCompletionTests(Servers servers)
     [InlineData("get missing", 3, "/missing does not exist")]
     [InlineData("set not-meant 'open", 2, "the quote ' is not closed")]
     [InlineData(@"set not-meant 'it'\''s'", 2, "a word continues with a further quote")]
+    [InlineData("set not-meant -f -", 2, "standard input has the script")]
+    [InlineData("import -", 2, "standard input has the script")]
     [InlineData("serve", 2, "'serve' cannot be run in the shell")]
     public async Task Script_ends_at_its_first_error(string line, int exitCode, string error)
     {

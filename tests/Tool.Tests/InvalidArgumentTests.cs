@@ -139,6 +139,22 @@ public sealed partial class InvalidArgumentTests
     }
 
     [Theory]
+    [InlineData("CLIENT_TLS=ture", "COORDINATION_CLIENT_TLS needs true or false, not 'ture'")]
+    [InlineData("CLIENT_KERBEROS=maybe", "COORDINATION_CLIENT_KERBEROS needs true or false, not 'maybe'")]
+    [InlineData("CLIENT_KERBEROS=1 COORDINATION_SASL=a:b", "--sasl cannot be combined with the options for Kerberos")]
+    [InlineData("CLIENT_TLS_CAA=x", "did you mean COORDINATION_CLIENT_TLS_CA?")]
+    [InlineData("TLS=true", "did you mean COORDINATION_CLIENT_TLS?")]
+    [InlineData("DIGETS=a:b", "did you mean COORDINATION_DIGEST?")]
+    [InlineData("SERVER=a", "did you mean COORDINATION_SERVERS?")]
+    [InlineData("SERVER_ID=1 COORDINATION_TLS_KEY=key.pem COORDINATION_SASL=a", "--sasl needs USER:PASSWORD")]
+    public async Task Variable_for_the_servers_or_a_login_is_applied_or_rejected(string variables, string message)
+    {
+        var run = await ToolRun.RunShellAsync(_servers, $"COORDINATION_{variables} coordination ls /");
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(message, run.Error);
+    }
+
+    [Theory]
     [InlineData("undo /a --yes --to 21:58", true)]
     [InlineData("undo /a --yes --before '2026-01-31 14:05'", true)]
     [InlineData("restore file --data-dir new --until yesterday", true)]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.IO.Enumeration;
 using Coordination.Client;
+using Coordination.Hosting.Options;
 using Coordination.Inspection;
 using Coordination.Inspection.Times;
 using Coordination.Tool.Commands;
@@ -73,6 +74,7 @@ internal static class ConnectionOptions
     /// <exception cref="ToolException">An option is invalid.</exception>
     public static CoordinationClientOptions Read(ParseResult arguments, string connectionString)
     {
+        MisspeltVariables.ExpectNone();
         var timeout = ReadTimeout(arguments.GetValue(s_timeout) ?? OptionalVariable(TimeoutVariable));
         int maxRequestLength = RequestLimit.Read(arguments);
         string? sasl = arguments.GetValue(s_sasl) ?? Variable(SaslVariable);
@@ -135,6 +137,11 @@ internal static class ConnectionOptions
         "" => throw new ToolException(ExitCode.Usage, $"{name} is empty. Give it a value, or remove it"),
         var value => value,
     };
+
+    /// <summary>A variable that turns on TLS or a login. It has the values of a silo's flags.</summary>
+    /// <exception cref="ToolException">The variable has another value.</exception>
+    internal static bool Flag(string name) => Variable(name) is { } text
+        && (FlagOption.Parse(text.Trim()) ?? throw new ToolException(ExitCode.Usage, $"{name} needs true or false, not '{text}'"));
 
     /// <summary>A variable whose default does no harm; null if it is missing or empty.</summary>
     internal static string? OptionalVariable(string name) =>

@@ -45,13 +45,12 @@ internal static class KerberosOptions
     }
 
     /// <summary>Reads the options; null for no login with Kerberos.</summary>
-    /// <exception cref="ToolException">A variable is empty.</exception>
+    /// <exception cref="ToolException">A variable is empty or invalid.</exception>
     public static KerberosCredential? Read(ParseResult arguments)
     {
         var (keytab, principal) = (Text(s_keytab, KeytabVariable), Text(s_principal, PrincipalVariable));
         string? service = Text(s_service, ServiceVariable);
-        bool isWanted = arguments.GetValue(s_kerberos)
-            || string.Equals(ConnectionOptions.Variable(KerberosVariable), "true", StringComparison.OrdinalIgnoreCase);
+        bool isWanted = arguments.GetValue(s_kerberos) || ConnectionOptions.Flag(KerberosVariable);
         return isWanted || (keytab ?? principal ?? service) is not null
             ? new() { Keytab = keytab, Principal = principal, ServicePrincipal = service ?? s_defaults.ServicePrincipal }
             : null;

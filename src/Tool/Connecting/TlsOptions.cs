@@ -46,8 +46,7 @@ internal static class TlsOptions
         string? authority = arguments.GetValue(s_authority) ?? ConnectionOptions.Variable(AuthorityVariable);
         string? certificate = arguments.GetValue(s_certificate) ?? ConnectionOptions.Variable(CertificateVariable);
         string? key = arguments.GetValue(s_key) ?? ConnectionOptions.Variable(KeyVariable);
-        bool isWanted = arguments.GetValue(s_tls)
-            || string.Equals(ConnectionOptions.Variable(TlsVariable), "true", StringComparison.OrdinalIgnoreCase);
+        bool isWanted = arguments.GetValue(s_tls) || ConnectionOptions.Flag(TlsVariable);
         if (key is not null && certificate is null)
             throw new ToolException(ExitCode.Usage, "--tls-key needs --tls-cert");
         if (!isWanted && authority is null && certificate is null)

@@ -151,7 +151,7 @@ internal sealed class LiveSemaphore
     /// <param name="cancellationToken">Cancels the wait.</param>
     private async Task WaitForChangeAsync(Usage seen, string? predecessor, CancellationToken cancellationToken)
     {
-        // A release wakes only the front of the line. A lease that stays free may belong to a dead client, which wakes no other one.
+        // A release wakes only the front of the line. A lease that stays free may be meant for a dead client, which wakes none.
         bool watchesLeases = predecessor is null || seen.Free > 0;
         var interval = predecessor is null ? Timeout.InfiniteTimeSpan : s_lookInterval;
         var signal = new ChangeSignal();

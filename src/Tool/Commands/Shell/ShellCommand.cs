@@ -64,7 +64,10 @@ internal static class ShellCommand
             exitCode = await RunLineAsync(options, command);
             // The later commands may depend on this one, as a deletion does on a copy.
             if (isScript && exitCode != ExitCode.Success)
+            {
+                Messages.Hint($"The script has stopped at line {ScriptInput.LineNumber}.");
                 break;
+            }
         }
         return signal == 0 ? exitCode : signal;
     }
