@@ -138,6 +138,26 @@ public sealed class QueueEndingTests(Servers servers) : ClientTest(servers)
         Assert.InRange(requests, 1, 200);
     }
 
+    [Fact]
+    public async Task Concurrent_cancellations_share_their_search()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var (counted, lists) = (FaultyClient.Around(client), 0);
+        var queue = Queue(counted.Client);
+        var ids = await queue.PutAllAsync(new ReadOnlyMemory<byte>[2000], counted.Client.BeginTransaction());
+        counted.Choose = request =>
+        {
+            Interlocked.Add(ref lists, request.Method == nameof(client.GetChildrenAsync) ? 1 : 0);
+            return null;
+        };
+
+        bool[] found = await Task.WhenAll(ids.Skip(1000).Append(ids[^1]).Select(id => queue.CancelAsync(id)));
+
+        Assert.Equal(1000, found.Count(static wasInQueue => wasInQueue));
+        Assert.Equal(1000, (await client.ExistsAsync(queue.Path))?.NumChildren);
+        Assert.InRange(lists, 1, 100);
+    }
+
     [Theory]
     [InlineData(ServerKind.Silo, "claims/queue-0000000000")]
     [InlineData(ServerKind.Silo, "queue")]

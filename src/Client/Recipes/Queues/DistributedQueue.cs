@@ -9,6 +9,7 @@ public sealed class DistributedQueue
 {
     private readonly QueueConsumer _consumer;
     private readonly BacklogLimit? _limit;
+    private readonly CallBatcher<CancelCall, bool> _cancellations;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -33,6 +34,7 @@ public sealed class DistributedQueue
         DeadLetters = new DeadLetters(client, path);
         Log = new SchedulingLog(options.Logger ?? RecipeLog.Of(client).Logger);
         _consumer = new QueueConsumer(this);
+        _cancellations = new((calls, token) => new ElementCancellation(client, Path, calls).RunAsync(token));
         _limit = options.MaxBacklog is { } max ? new BacklogLimit(client, Path, max) : null;
     }
 
@@ -116,7 +118,8 @@ public sealed class DistributedQueue
 
     /// <summary>Removes an element from the queue. If an attempt is running, its token is cancelled within about a second, and its
     /// completion writes nothing.</summary>
-    /// <remarks>The call lists the names of all elements. If the element is not in the queue, it also reads each Stat.</remarks>
+    /// <remarks>The call lists the names of all elements. If the element is not in the queue, it also reads each Stat.
+    /// Concurrent calls share that work, so start many cancellations before you await them.</remarks>
     /// <param name="id">The id that the element's put has returned.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the element is not in the queue, for example because it is completed or a dead letter.</returns>
@@ -125,7 +128,7 @@ public sealed class DistributedQueue
     /// <exception cref="TimeoutException">The element has failed again before each of 20 attempts to remove it.</exception>
     public Task<bool> CancelAsync(Guid id, CancellationToken cancellationToken = default) => id == Guid.Empty
         ? throw new ArgumentException("the id is empty", nameof(id))
-        : new ElementCancellation(Client, Path, id).RunAsync(cancellationToken);
+        : _cancellations.CallAsync(new CancelCall(id), cancellationToken).AsTask();
 
     /// <summary>Claims the next element. Waits as long as necessary, across lost connections and ended sessions.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
