@@ -83,7 +83,9 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
     {
         if (Entry!.IsDisabled)
             _runner?.Remove(isFinal: true);
-        string? error = _parsed is null ? _parseError?.Message : TryRun();
+        // A disabled entry does not stop another job that has its name.
+        bool disablesNothing = Entry.IsDisabled && _placement is { Name: null };
+        string? error = _parsed is not null ? TryRun() : _parseError?.Message ?? (disablesNothing ? PathIsTaken : null);
         var problem = ProblemOf(error);
         Log(problem);
         string name = _runner?.Name ?? (_hasValidName ? Entry!.Name : Escape(Entry!.Name));
@@ -107,6 +109,8 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
         return _report.WithdrawAsync();
     }
 
+    private string PathIsTaken => $"another job has the path {parent.Stored.PathOf(Entry!.Name)}; rename the entry";
+
     // The report of a name that is no name of a znode still needs a path.
     private static string Escape(string name)
     {
@@ -125,7 +129,7 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
     private string? TryRun()
     {
         if (_runner is null)
-            return $"another job has the path {parent.Stored.PathOf(Entry!.Name)}; rename the entry";
+            return PathIsTaken;
         if (_placement!.Error is { } error)
             return error;
         try

@@ -13,8 +13,8 @@ internal static class OptionLookalikes
     // The options of other schedulers, in lower case and without separators.
     private static readonly (string[] Keys, string Option)[] s_foreign =
     [
-        (["isenabled", "disabled", "disable", "isdisabled", "active", "isactive", "paused", "ispaused", "suspend", "suspended"],
-            JobEntry.Enabled),
+        (["isenabled", "disabled", "disable", "isdisabled", "active", "isactive", "inactive"], JobEntry.Enabled),
+        (["pause", "paused", "ispaused", "suspend", "suspended"], JobEntry.Enabled),
         (["tz", "crontz", "timezone", "timezoneid"], JobEntry.TimeZone),
         (["retry", "maxretries", "retrycount", "maxattempts"], "Retries"),
         (["timeout"], "TimeLimit"),

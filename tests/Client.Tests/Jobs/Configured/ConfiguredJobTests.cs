@@ -174,6 +174,7 @@ public sealed class ConfiguredJobTests(Servers servers) : ConfiguredJobTest(serv
     [InlineData("team:x/cron", "@daily", "'team:x' has a Cron, but the name of a job must not contain a colon")]
     [InlineData("job/timeZone", "Asia/Tokyo", "begin Cron with CRON_TZ=Asia/Tokyo")]
     [InlineData("fixed/cron", "@daily", "another job has the path")]
+    [InlineData("fixed/enabled", "false", "another job has the path")]
     [InlineData("foreign/cron", "@daily", "foreign cannot run")]
     public async Task Invalid_entry_is_reported_and_stops_no_job(string key, string value, string message)
     {

@@ -131,6 +131,7 @@ public sealed class JobEntryTests
     [Theory]
     [InlineData("Disabled=true", "the option is Enabled")]
     [InlineData("paused=", "the option is Enabled")]
+    [InlineData("Inactive=true", "the option is Enabled")]
     [InlineData("is_enabled=false", "the option is Enabled")]
     [InlineData("enable=false", "the option is Enabled")]
     [InlineData("enabeld=false", "the option is Enabled")]
