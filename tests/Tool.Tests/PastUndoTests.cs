@@ -202,6 +202,29 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
         Assert.Equal("", await ReadAsync(server, "/saved-other"));
     }
 
+    [Theory]
+    [InlineData("world:anyone:dr")]
+    [InlineData("world:anyone:cdrwa")]
+    public async Task Repeated_undo_removes_the_entries_of_an_interrupted_one(string earlierAcl)
+    {
+        string root = $"/interrupted-{Guid.NewGuid():n}";
+        await CreateAsync(Silo, root);
+        await CreateAsync(Silo, $"{root}/large", new byte[5000]);
+        await RunAsync(0, Silo, "acl", root, earlierAcl);
+        string mark = await MarkAsync(Silo);
+        if (earlierAcl.EndsWith('a'))
+            await RunAsync(0, Silo, "acl", root, "world:anyone:dr");
+        await RunAsync(0, Silo, "rm", "-r", root, "--yes");
+        string[] undo = ["undo", root, "--to", mark, "--yes"];
+        var interrupted = await ToolRun.RunAsync(Silo, [.. undo, "--jute-max-buffer", "1024"]);
+        Assert.Contains("additional entry", interrupted.Error);
+
+        await RunAsync(0, Silo, undo);
+
+        Assert.Equal("world:anyone:dr\n", (await RunAsync(0, Silo, "acl", root)).Text);
+        Assert.Equal(5000, (await RunAsync(0, Silo, "get", $"{root}/large")).Text.Length);
+    }
+
     [Fact]
     public async Task Undo_keeps_a_later_protection_unless_it_is_forced()
     {
@@ -212,7 +235,7 @@ public sealed class PastUndoTests(Servers servers) : IDisposable
         string[] undo = ["undo", "/later", "--to", mark, "--yes", .. Alice];
         Assert.Contains("+ acl world:anyone:cdrwa", (await RunAsync(0, Silo, [.. undo, "--force", "--dry-run"])).Text);
 
-        Assert.Contains("latest ACLs, unless you add --force: 1, such as /later/a", (await RunAsync(0, Silo, undo)).Error);
+        Assert.Contains("without --force, these znodes get their latest ACLs: /later/a", (await RunAsync(0, Silo, undo)).Error);
 
         await RunAsync(5, Silo, "get", "/later/a");
         await RunAsync(0, Silo, [.. undo, "--force"]);

@@ -10,6 +10,14 @@ internal static class OwnAcl
     /// <summary>Allows everything to the logins of the client that sets it.</summary>
     public static IReadOnlyList<Acl> Authenticated { get; } = [new Acl(Permissions.All, new Identity("auth", ""))];
 
+    /// <summary>Grants nothing. In an ACL, it precedes the entries that <c>undo</c> has added for itself. After an interruption,
+    /// the next run can so tell them from entries that a user has added, which it must keep.</summary>
+    public static Acl Marker { get; } = new(Permissions.None, new Identity("ip", "0.0.0.0"));
+
+    /// <summary>Returns an ACL without the <see cref="Marker"/> and the entries after it.</summary>
+    public static IReadOnlyList<Acl> WithoutMarked(IReadOnlyList<Acl> acl) =>
+        acl.Skip(1).Contains(Marker) ? [acl[0], .. acl.Skip(1).TakeWhile(static entry => entry != Marker)] : acl;
+
     /// <summary>No write may be in flight, because a server that does not know the request closes the connection.</summary>
     public static async Task<IReadOnlyList<Acl>> ReadAsync(
         ICoordinationClient client, string path, CancellationToken cancellationToken)

@@ -63,9 +63,10 @@ internal sealed class RestoreRule(long zxid, bool isExact, IReadOnlyList<Acl> ow
     {
         var earlier = change.After!.Acl;
         if (change.After.HasUnknownAcl)
-            return (change.Before?.Acl ?? ownAcl, UnknownEarlierAcl);
-        if ((change.Before?.Acl ?? change.After.LastAcl) is not { } latest)
+            return (OwnAcl.WithoutMarked(change.Before?.Acl ?? ownAcl), UnknownEarlierAcl);
+        if ((change.Before?.Acl ?? change.After.LastAcl) is not { } stored)
             return (earlier, UnknownLatestAcl);
+        var latest = OwnAcl.WithoutMarked(stored);
         if (ZnodeContent.AreEqual(earlier, latest))
             return (earlier, null);
 

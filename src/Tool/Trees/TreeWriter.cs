@@ -192,7 +192,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         }
         _finalAcls.Push(new FinalAcl(content.Path, content.Acl, finalVersion, content.Options.Mode != CreateMode.Persistent));
         HasTemporaryAcls = true;
-        return [.. content.Acl, .. _ownAcl];
+        return IsConditional ? [.. content.Acl, OwnAcl.Marker, .. _ownAcl] : [.. content.Acl, .. _ownAcl];
     }
 
     private sealed record FinalAcl(string Path, IReadOnlyList<Acl> Acl, int Version, bool CanExpire);

@@ -107,8 +107,8 @@ internal sealed class UndoCommand
         }
         if (plan.Rule.WithLatestAcl is [var example, ..] latest)
         {
-            Messages.Warning(Invariant(
-                $"znodes get their latest ACLs, unless you add --force: {latest.Count:N0}, such as {Printable.Line(example)}"));
+            string others = latest.Count == 1 ? "" : Invariant($" and {latest.Count - 1:N0} more");
+            Messages.Warning($"without --force, these znodes get their latest ACLs: {Printable.Line(example)}{others}");
         }
         var work = new RepeatableWork();
         foreach (var change in plan.Changes.Where(static change => change.ChangesData))

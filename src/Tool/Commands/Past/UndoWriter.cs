@@ -32,7 +32,7 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         {
             Messages.Hint($"Some changes may have been applied. {repetition} shows the remaining ones and completes the undo.");
             if (Writer.HasTemporaryAcls)
-                Messages.Hint("The ACLs of some znodes have an additional entry for this client. Add --force to remove it.");
+                Messages.Hint("Until it is complete, the ACLs of some znodes have an additional entry for this client.");
             var cause = (e as TransactionFailedException)?.Reason ?? e;
             if (cause is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
                 throw new ToolException(ExitCode.ConditionFailed, ChangedMeanwhile(((CoordinationException)e).Path));
