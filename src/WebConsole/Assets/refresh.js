@@ -23,7 +23,9 @@ export function showStatus(text) {
   if (status.textContent !== text) status.textContent = text;
 }
 
-function reportOld(cause) {
+export const age = () => Date.now() - updated;
+
+export function reportOld(cause) {
   showStatus(`This page shows the state of ${updated.toISOString().slice(11, 19)} UTC. ${cause}`);
 }
 

@@ -42,6 +42,13 @@ public sealed record PageFrame(string Server, string Path, string Url, string? U
 
     /// <summary>The fields of that form.</summary>
     public FormFields Typed { get; init; } = FormFields.None;
+
+    /// <summary>What the ACL of a znode allows the user; null if that is unknown, as it is before a login.</summary>
+    internal Func<string, Permissions?> PermissionsOf { get; init; } = static _ => null;
+
+    /// <summary>Whether to offer a change that needs a permission on a znode. The server still decides.</summary>
+    internal bool May(Permissions needed, string? path) =>
+        !IsReadOnly && (path is null || (PermissionsOf(path) ?? Permissions.All).HasFlag(needed));
 }
 
 /// <summary>A page, which shows a model that was read before.</summary>
@@ -76,6 +83,7 @@ internal sealed class PageRenderer(ILoggerFactory loggers)
             IsPosted = HttpMethods.IsPost(request.Http.Request.Method),
             Error = request.Error,
             Typed = request.Form,
+            PermissionsOf = path => user is null ? null : request.Server.PermissionsOf(request, path),
         };
         var parameters = new Dictionary<string, object?> { ["Frame"] = frame, ["Model"] = model };
         await using var renderer = new HtmlRenderer(_services, loggers);

@@ -25,6 +25,9 @@ internal interface IConsoleServer
     /// <summary>Whether the visitor may end sessions and restrict clients through this console.</summary>
     bool MayAdminister(ConsoleRequest request) => false;
 
+    /// <summary>What the ACL of a znode allows the visitor; null if the znode is missing, or if this server cannot tell.</summary>
+    Permissions? PermissionsOf(ConsoleRequest request, string path) => null;
+
     /// <summary>Returns the changes of the request's path, as <see cref="ICoordinationClient.WatchChangesAsync"/> does.</summary>
     IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
         ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken) =>

@@ -24,6 +24,8 @@ public sealed class JobRequestTests(SharedServers servers)
 
         (await second.RerunAsync(job.Path, tick, async () => (await first.RerunAsync(job.Path, tick)).Expect(true, "requested")))
             .Expect(false, "is requested already");
+        (await second.FillAsync(job.Path, $"{tick:yyyy-MM-dd}", $"{tick.AddDays(1):yyyy-MM-dd}"))
+            .Expect(false, "is requested already");
 
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var stop = new CancellationTokenSource();
@@ -86,6 +88,41 @@ public sealed class JobRequestTests(SharedServers servers)
         await controller.RunAgainAsync(failed.AddMinutes(1));
         Assert.Equal([failed, failed.AddMinutes(1)], (await controller.GetStatusAsync()).Requested.Select(static one => one.Last));
         await console.Client.DeleteRecursiveAsync(path);
+    }
+
+    [Fact]
+    public async Task User_sees_no_button_that_the_ACL_forbids()
+    {
+        var console = await servers.GetAsync();
+        var (job, _) = await CreateFailedJobAsync(console);
+        string root = job.Path[..job.Path.LastIndexOf('/')];
+        await console.Client.CreateAsync($"{root}/value", "first");
+        await console.Client.SetDataAsync($"{root}/value", "second");
+        await using var tab = await servers.OpenAsync(console, "editor");
+        (string Url, string Text)[] actions =
+        [
+            ($"/tree{root}/value", "Edit"), ($"/tree{root}/value", "Create child"), ($"/tree{root}/value", "Rename"),
+            ($"/tree{root}", "Delete selected"), ($"/history{root}/value", "Restore previous value"),
+            ($"/job{job.Path}", "Run now"),
+        ];
+        await ExpectActionsAsync(count: 1);
+
+        foreach (string path in (string[])[root, $"{root}/value", job.Path])
+            await console.Client.SetAclAsync(path, [new Acl(Permissions.Read | Permissions.Admin, Identity.Anyone)]);
+
+        await ExpectActionsAsync(count: 0);
+        await console.Client.SetAclAsync(root, [Acl.Open]);
+        await console.Client.SetAclAsync(job.Path, [Acl.Open]);
+        await console.Client.DeleteRecursiveAsync(job.Path);
+
+        async Task ExpectActionsAsync(int count)
+        {
+            foreach (var (url, text) in actions)
+            {
+                await tab.GoAsync(url);
+                await Expect(tab.Main.GetByText(text, new() { Exact = true })).ToHaveCountAsync(count);
+            }
+        }
     }
 
     [Fact]

@@ -60,6 +60,20 @@ public sealed class PresentStateTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Live_page_says_how_old_it_is_while_its_updates_are_off()
+    {
+        var console = await servers.GetAsync();
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/jobs{await console.CreateRootAsync()}");
+
+        await tab["#live"].UncheckAsync();
+        await Expect(tab["#status"]).ToHaveTextAsync(s_old);
+
+        await tab["#live"].CheckAsync();
+        await Expect(tab["#status"]).ToBeEmptyAsync();
+    }
+
+    [Fact]
     public async Task Running_search_marks_the_earlier_results_and_shows_the_match()
     {
         var console = await servers.GetAsync();

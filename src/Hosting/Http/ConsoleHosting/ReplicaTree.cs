@@ -14,6 +14,9 @@ namespace Coordination.Hosting.Http.ConsoleHosting;
 /// <remarks>The lock is held for one znode at a time, so a result combines different moments.</remarks>
 internal sealed class ReplicaTree(Replica replica)
 {
+    private static readonly Permissions[] s_changing =
+        [Permissions.Write, Permissions.Create, Permissions.Delete, Permissions.Admin];
+
     /// <summary>Lists a znode and its descendants as <see cref="TreeReader"/> does.</summary>
     public IEnumerable<TreeZnode> Walk(string root, Identity[] reader, CancellationToken cancellationToken)
     {
@@ -49,6 +52,20 @@ internal sealed class ReplicaTree(Replica replica)
             var name = buffer.AsSpan(0, Encoding.UTF8.GetChars(child.Name, buffer));
             if (name.Contains(search, StringComparison.OrdinalIgnoreCase))
                 yield return name.ToString();
+        }
+    }
+
+    /// <returns>The permissions for changes; null if the znode does not exist.</returns>
+    public Permissions? PermissionsOf(string path, Identity[] user)
+    {
+        using (replica.Lock.EnterRead())
+        {
+            if (replica.State.Tree.Find(Encoding.UTF8.GetBytes(path)) is not { } node)
+                return null;
+            var granted = Permissions.None;
+            foreach (var permission in s_changing)
+                granted |= AccessRules.Allows(replica.State.Tree.Acls[node.AclId], permission, user) ? permission : 0;
+            return granted;
         }
     }
 

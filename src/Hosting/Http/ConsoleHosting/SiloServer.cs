@@ -56,6 +56,8 @@ internal sealed class SiloServer : IConsoleServer
     public bool MayAdminister(ConsoleRequest request) => request.Visitor.User is { IsReadOnly: false }
         && _services.GetRequiredService<Administrators>().Include(IdentitiesOf(request));
 
+    public Permissions? PermissionsOf(ConsoleRequest request, string path) => _tree.PermissionsOf(path, IdentitiesOf(request));
+
     public IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
         ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken)
     {

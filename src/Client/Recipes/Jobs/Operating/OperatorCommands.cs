@@ -37,7 +37,8 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
 
     internal JobChange Request(params IEnumerable<RunRequest> requests) => Change(requests.Aggregate(Control, Add));
 
-    /// <summary>With a schedule, a range without a tick is rejected. Otherwise an instance drops it.</summary>
+    /// <summary>With a schedule, a range without a tick is rejected, which an instance would otherwise drop. So is a range whose
+    /// only tick is running or requested.</summary>
     internal RunRequest RangeOf(DateTimeOffset from, DateTimeOffset to, JobSchedule? schedule = null)
     {
         if (from < DateTimeOffset.UnixEpoch)
@@ -47,18 +48,28 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
         if (first > last)
             throw NotReached();
         var range = new RunRequest(first, last, true);
-        bool isEmpty = schedule is not null && range.OnTicksOf(schedule.Between(State.Dates?.StartAt, State.Dates?.EndAt)) is null;
-        return isEmpty ? throw new InvalidOperationException($"{path} has no past tick in that range") : range;
+        if (schedule is null)
+            return range;
+        var ticks = range.OnTicksOf(schedule.Between(State.Dates?.StartAt, State.Dates?.EndAt))
+            ?? throw new InvalidOperationException($"{path} has no past tick in that range");
+        if (ticks.First == ticks.Last)
+            ExpectIdle(ticks.First, rejectsRequested: true);
+        return range;
     }
 
     internal RunRequest RerunOf(DateTimeOffset tick, bool rejectsRequested = false)
     {
         tick = Resolve(tick, results.Select(static result => result.Tick));
+        ExpectIdle(tick, rejectsRequested);
+        return FindRerun(tick) ?? throw NoResult(Resolve(tick, OpenTicks));
+    }
+
+    private void ExpectIdle(DateTimeOffset tick, bool rejectsRequested)
+    {
         if (job.HasStarted(tick))
             throw AlreadyStarted(tick);
         if (rejectsRequested && Control.Requests.Any(request => request.Contains(tick)))
             throw new InvalidOperationException(Invariant($"a run of tick {tick:u} of {path} is requested already"));
-        return FindRerun(tick) ?? throw NoResult(Resolve(tick, OpenTicks));
     }
 
     internal JobChange Force(DateTimeOffset tick)
