@@ -119,7 +119,7 @@ public sealed class ReleasedJobTests
         var runs = new ConcurrentQueue<(DateTimeOffset Tick, bool IsReleased)>();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         using var entries = new ConfigurationManager();
-        entries.AddInMemoryCollection([new("job:Cron", $"@every {JobInstance.Interval}ms"), new("job:Enabled", "true")]);
+        entries.AddInMemoryCollection([new("job:Cron", $"@every {JobInstance.Interval}ms"), new("job:Timeout", "30")]);
         builder.Services.AddSingleton(runs).AddCoordination(client)
             .AddRecurringJobs<RecordTick>(entries, new() { MissedTicks = MissedTickPolicy.RunAll, KeptResults = 10_000 }, "/jobs");
         using var host = builder.Build();

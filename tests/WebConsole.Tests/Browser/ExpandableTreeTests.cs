@@ -108,7 +108,8 @@ public sealed class ExpandableTreeTests(SharedServers servers)
 
         await tab.GoAsync($"/tree{root}/jobs/invoices");
         await Expect(tab["#data"]).ToContainTextAsync($"Last tick: {schedulers.Today:yyyy-MM-dd} 00:00:00 UTC, failed");
-        await Expect(tab[$"{Previews} .tag"]).ToHaveTextAsync("job result");
+        // The failure also has a copy that outlasts its result.
+        await Expect(tab[$"{Previews} .tag"]).ToHaveTextAsync(["job result", "job result"]);
         await tab.GoAsync($"/tree{root}/shards/orders");
         await Expect(tab["#data"]).ToContainTextAsync("Partitions: 8, members: 2");
     }
