@@ -16,6 +16,9 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     /// <inheritdoc cref="BackupFolder.OwnUntil"/>
     public DateTimeOffset OwnUntil => backups.OwnUntil;
 
+    /// <summary>Whether restores read this folder, because no program copies its files elsewhere.</summary>
+    public bool IsDestination => !hasProgram;
+
     /// <summary>Measures the volume of a folder.</summary>
     public Func<string, DiskSpace> MeasureSpace { get; init; } = static path => DiskSpace.Measure(path);
 
@@ -78,7 +81,7 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     }
 
     /// <summary>Whether this folder is the destination of the change files, and has a backup from before a time.</summary>
-    public bool IsDestinationWithBackup(DateTimeOffset now) => !hasProgram && backups.FindLatest(now) is not null;
+    public bool IsDestinationWithBackup(DateTimeOffset now) => IsDestination && backups.FindLatest(now) is not null;
 
     /// <summary>Removes a backup that cannot be copied from its chain.</summary>
     public void RemoveBackup(string backup) =>

@@ -41,6 +41,8 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
             .Min(static time => (DateTimeOffset?)time);
         var starts = backups.Where(link => !(link.Time < oldest)).DistinctBy(static link => link.Chain)
             .ToDictionary(static link => link.Chain, static link => link.To);
+        // Each silo can have its own folder. The files before its first backup then continue the chain of the previous leader.
+        bool hasFirstBackup = folder.IsDestination && backups.Count(static link => !link.IsExtra) < kept;
         var deleted = links.Where(link => link.IsLost || (link.Time < oldest && (link.IsBackup || IsObsolete(link)))).ToHashSet();
         var newestFirst = links.Where(static link => !link.IsBackup).Except(deleted)
             .OrderByDescending(link => (link.Chain == chain, link.To)).ToList();
@@ -57,7 +59,7 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
 
         // The current chain can still be waiting for its first backup. Its first file also continues the backups of earlier chains.
         bool IsObsolete(ChainLink link) => (link.IsCopied || now - oldest > grace)
-            && (starts.ContainsKey(link.Chain) ? link.To <= starts.Values.Min() : link.Chain != chain);
+            && (starts.ContainsKey(link.Chain) ? !hasFirstBackup && link.To <= starts.Values.Min() : link.Chain != chain);
     }
 
     private IEnumerable<ChainLink> FindOverBudget(List<ChainLink> newestFirst)

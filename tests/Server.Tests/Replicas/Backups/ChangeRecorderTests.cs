@@ -147,6 +147,30 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task File_that_joins_the_folders_of_two_leaders_is_kept_with_the_first_backup()
+    {
+        _service.Lead("killed", hasProgram: false);
+        await _service.RecordAsync();
+        await _service.WriteAsync(Writes.Create("/unsaved"));
+        _service.Lead("successor", hasProgram: false);
+        await _service.WriteAsync(Writes.Create("/after-the-takeover"));
+        await _service.RecordAsync();
+        await _service.WriteAsync(Writes.Create("/after-the-backup"));
+        await _service.RecordAsync();
+
+        string together = Directory.CreateDirectory(_service.PathOf("together")).FullName;
+        foreach (string file in Directory.GetFiles(_service.PathOf("killed")).Concat(_service.Find("*")))
+            File.Copy(file, Path.Combine(together, Path.GetFileName(file)));
+        var catalog = await BackupCatalog.ReadAsync(together, service: null, default);
+        Assert.Equal(2, catalog.Files.Count(static file => file.IsBackup));
+        Assert.Empty(catalog.FindGaps());
+
+        await _service.BackUpAsync();
+        Assert.False(Recorder.NeedsBackup(default));
+        Assert.Single(_service.Find("*.changes"));
+    }
+
+    [Fact]
     public async Task Lost_file_is_written_again_and_counts_until_it_is_copied()
     {
         await _service.WriteAsync(Writes.Set("/a", "lost"));
