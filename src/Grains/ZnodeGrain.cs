@@ -21,10 +21,12 @@ namespace Coordination.Grains;
 
 /// <inheritdoc cref="IZnodeGrain"/>
 /// <remarks>This project contains the grains that Orleans clients call. They read the silo's <see cref="Replica"/>, and write
-/// through its pipeline, as the gateway does for ZooKeeper clients.</remarks>
+/// through its pipeline, as the gateway does for ZooKeeper clients. This grain holds the last state that it has read, but the tree
+/// stays the authority: each read checks that the tree's znode is unchanged.</remarks>
 [Reentrant]
 internal sealed class ZnodeGrain(
-    GrainWriter writer, ActivityRecorder activity, SubscriptionHost host, IdleZnodes idle, ResponseWindows windows)
+    GrainWriter writer, ActivityRecorder activity, SubscriptionHost host, IdleZnodes idle, ActivationMemory memory,
+    ResponseWindows windows)
     : Grain, IZnodeGrain, IIncomingGrainCallFilter
 {
     // The length of a read's record without its path.
@@ -35,6 +37,9 @@ internal sealed class ZnodeGrain(
 
     private byte[] _path = [];
     private string? _pathText;
+    // Null if no call has read the data, or if there is no room for it.
+    private ZnodeState? _held;
+    private bool _wasReadSinceSweep;
     private ZnodeSubscriptions? _subscriptions;
     private IGrainTimer? _sweeps;
     private int _calls;
@@ -62,6 +67,7 @@ internal sealed class ZnodeGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _subscriptions?.Close();
+        ReleaseState();
         return Task.CompletedTask;
     }
 
@@ -89,14 +95,22 @@ internal sealed class ZnodeGrain(
         return new CreatedZnode(reply.Path, reply.Stat);
     }
 
-    public Task<ZnodeData> GetAsync(SessionTicket? ticket = null) => ReadAsync(
-        ticket, Permissions.Read, static (_, node) => (node.Data.Length, 0),
-        static (state, node, _) => new ZnodeData(node.HasData ? node.Data.ToArray() : null, node.Stat, state.LastZxid));
+    public Task<ZnodeData> GetAsync(SessionTicket? ticket = null) => ReadAsync<ZnodeData>(
+        ticket, Permissions.Read, static (_, node) => (node.Data.Length, 0), (state, node, _) =>
+        {
+            var read = _held?.Unchanged == node ? _held : new ZnodeState(_path, node);
+            long zxid = state.LastZxid;
+            return () =>
+            {
+                Hold(read);
+                return new ZnodeData(read.CopyData(), read.Stat, zxid);
+            };
+        });
 
     public Task<ZnodeStat> FindAsync(SessionTicket? ticket = null) => LookAsync(
         ticket,
-        (state, identities) => new ZnodeStat(
-            state.Tree.Find(_path) is { } node ? Checked(state, node, identities, Permissions.Read).Stat : null, state.LastZxid));
+        (state, identities) => Ready(new ZnodeStat(
+            FindZnode(state) is { } node ? Checked(state, node, identities, Permissions.Read).Stat : null, state.LastZxid)));
 
     public async Task<Stat?> ExistsAsync(SessionTicket? ticket = null) => (await FindAsync(ticket)).Stat;
 
@@ -108,14 +122,14 @@ internal sealed class ZnodeGrain(
 
     public Task<Messages.ZnodeChildren> GetChildrenAsync(SessionTicket? ticket = null) => ReadAsync(
         ticket, Permissions.Read, static (_, node) => SizeOfNames(node),
-        static (state, node, _) => new Messages.ZnodeChildren(CopyNames(node), node.Stat, state.LastZxid));
+        static (state, node, _) => Ready(new Messages.ZnodeChildren(CopyNames(node), node.Stat, state.LastZxid)));
 
     public Task<ZnodeAcl> GetAclAsync(SessionTicket? ticket = null) =>
         ReadAsync(ticket, Permissions.Read | Permissions.Admin, SizeOfAcl, static (state, node, identities) =>
         {
             var acl = state.Tree.Acls[node.AclId];
             bool maySet = AccessRules.Allows(acl, Permissions.Admin, identities);
-            return new ZnodeAcl(maySet ? acl.ToArray() : AccessRules.Mask(acl), node.Stat, state.LastZxid);
+            return Ready(new ZnodeAcl(maySet ? acl.ToArray() : AccessRules.Mask(acl), node.Stat, state.LastZxid));
         });
 
     public async Task<ZnodeStat> ReplaceAclAsync(Acl[] acl, int expectedAversion = -1, SessionTicket? ticket = null)
@@ -187,6 +201,26 @@ internal sealed class ZnodeGrain(
         return [.. names];
     }
 
+    private static Func<T> Ready<T>(T response) => () => response;
+
+    private Znode? FindZnode(CoordinationState state) => _held?.Unchanged ?? state.Tree.Find(_path);
+
+    private void Hold(ZnodeState state)
+    {
+        _wasReadSinceSweep = true;
+        if (state != _held || idle.IsUnderPressure)
+            ReleaseState();
+        if (_held is null && !idle.IsUnderPressure && memory.TryAddData(state.Stat.DataLength))
+            _held = state;
+    }
+
+    private void ReleaseState()
+    {
+        if (_held is not null)
+            memory.RemoveData(_held.Stat.DataLength);
+        _held = null;
+    }
+
     private ZnodeSubscriptions OpenSubscriptions()
     {
         _sweeps ??= this.RegisterGrainTimer(
@@ -197,6 +231,10 @@ internal sealed class ZnodeGrain(
     private Task Sweep()
     {
         _subscriptions?.Sweep();
+        // Subscribers keep the activation, which would otherwise take its state along when it is idle.
+        if (!_wasReadSinceSweep || idle.IsUnderPressure)
+            ReleaseState();
+        _wasReadSinceSweep = false;
         if (!IsBusy)
             CloseUnusedSubscriptions();
         return Task.CompletedTask;
@@ -226,7 +264,7 @@ internal sealed class ZnodeGrain(
     // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
     private Task<T> ReadAsync<T>(
         SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, (long Bytes, long Overhead)> sizeOf,
-        Func<CoordinationState, Znode, Identity[], T> read)
+        Func<CoordinationState, Znode, Identity[], Func<T>> read)
     {
         return LookAsync(
             ticket, (state, identities) => read(state, Find(state, identities), identities),
@@ -234,13 +272,14 @@ internal sealed class ZnodeGrain(
 
         Znode Find(CoordinationState state, Identity[] identities)
         {
-            var node = state.Tree.Find(_path) ?? throw new ZnodeException(ErrorCode.NoNode, Path, state.LastZxid);
+            var node = FindZnode(state) ?? throw new ZnodeException(ErrorCode.NoNode, Path, state.LastZxid);
             return Checked(state, node, identities, needed);
         }
     }
 
+    // The look runs under the replica's lock. It returns the function that builds the response afterwards.
     private async Task<T> LookAsync<T>(
-        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look,
+        SessionTicket? ticket, Func<CoordinationState, Identity[], Func<T>> look,
         Func<CoordinationState, Identity[], (long Bytes, long Overhead)>? measure = null, bool confirmsMissing = false)
     {
         var caller = await host.Verifier.VerifyAsync(Path, ticket);
@@ -256,7 +295,8 @@ internal sealed class ZnodeGrain(
             }
             try
             {
-                result = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
+                var build = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
+                result = build();
             }
             finally
             {

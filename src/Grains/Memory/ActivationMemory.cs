@@ -11,6 +11,7 @@ internal sealed class ActivationMemory(MemoryBudget budget) : IDisposable
 
     private readonly Lock _lock = new();
     private long _count;
+    private long _dataBytes;
     private bool _isDisposed;
 
     /// <param name="count">Negative for activations that have left.</param>
@@ -25,11 +26,36 @@ internal sealed class ActivationMemory(MemoryBudget budget) : IDisposable
         }
     }
 
+    /// <summary>Counts the data that an activation holds, unless that would exceed the share of all activations.</summary>
+    public bool TryAddData(long bytes)
+    {
+        lock (_lock)
+        {
+            if (_isDisposed || _dataBytes + bytes > budget.Shares.HeldData)
+                return false;
+            _dataBytes += bytes;
+            budget.AddOverhead(bytes);
+            return true;
+        }
+    }
+
+    public void RemoveData(long bytes)
+    {
+        lock (_lock)
+        {
+            if (_isDisposed)
+                return;
+            _dataBytes -= bytes;
+            budget.AddOverhead(-bytes);
+        }
+    }
+
     public void Dispose()
     {
         lock (_lock)
         {
             Add(-_count);
+            RemoveData(_dataBytes);
             _isDisposed = true;
         }
     }

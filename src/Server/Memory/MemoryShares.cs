@@ -32,6 +32,9 @@ internal readonly record struct MemoryShares(long Limit)
     /// <summary>If connections hold no more than this, they are not the cause of a shortage, and stay open.</summary>
     public long Harmless => Limit / 8;
 
+    /// <summary>The data that all znode grains hold. It is the tree's own until a znode changes.</summary>
+    public long HeldData => Limit / 16;
+
     // What no disconnection frees.
 
     /// <summary>The lists of children that are kept for their next page.</summary>
