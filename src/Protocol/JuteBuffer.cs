@@ -9,11 +9,14 @@ namespace Coordination.Protocol;
 /// <remarks>Rents its memory from the shared array pool; <see cref="Dispose"/> returns it. Not thread-safe.</remarks>
 public sealed class JuteBuffer : IDisposable
 {
+    // The pool keeps an array for a minute or longer. Larger arrays are rare, and would take that memory from the tree.
+    private const int MaxPooledLength = 8 << 20;
+
     private byte[] _bytes;
     private int _length;
 
     /// <summary>Creates an empty buffer with an initial capacity in bytes.</summary>
-    public JuteBuffer(int capacity = 256) => _bytes = ArrayPool<byte>.Shared.Rent(capacity);
+    public JuteBuffer(int capacity = 256) => _bytes = Rent(capacity);
 
     /// <summary>The number of written bytes.</summary>
     public int Length => _length;
@@ -33,8 +36,8 @@ public sealed class JuteBuffer : IDisposable
         _length = 0;
         if (_bytes.Length <= keepCapacity)
             return;
-        ArrayPool<byte>.Shared.Return(_bytes);
-        _bytes = ArrayPool<byte>.Shared.Rent(keepCapacity);
+        Return(_bytes);
+        _bytes = Rent(keepCapacity);
     }
 
     /// <summary>Removes everything after the first <paramref name="length"/> bytes.</summary>
@@ -112,9 +115,18 @@ public sealed class JuteBuffer : IDisposable
     /// <summary>Returns the memory to the pool. The buffer must not be used afterwards.</summary>
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_bytes);
+        Return(_bytes);
         _bytes = [];
         _length = 0;
+    }
+
+    private static byte[] Rent(int length) =>
+        length <= MaxPooledLength ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+
+    private static void Return(byte[] bytes)
+    {
+        if (bytes.Length <= MaxPooledLength)
+            ArrayPool<byte>.Shared.Return(bytes);
     }
 
     private void Grow(int length)
@@ -122,9 +134,9 @@ public sealed class JuteBuffer : IDisposable
         long needed = (long)_length + length;
         if (needed > Array.MaxLength)
             throw new OutOfMemoryException($"a buffer cannot have {needed} bytes");
-        var grown = ArrayPool<byte>.Shared.Rent((int)Math.Min(Array.MaxLength, Math.Max(needed, _bytes.Length * 2L)));
+        var grown = Rent((int)Math.Min(Array.MaxLength, Math.Max(needed, _bytes.Length * 2L)));
         _bytes.AsSpan(0, _length).CopyTo(grown);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        Return(_bytes);
         _bytes = grown;
     }
 }

@@ -24,6 +24,7 @@ internal static class SiloProgram
             Console.WriteLine(answer);
             return 0;
         }
+        NativeHeap.ReturnLargeBuffers();
         using var stop = new StopSignals();
         try
         {

@@ -19,7 +19,8 @@ internal sealed partial class MemoryMonitor(
     private long _lastCollection = -1;
     private long _collectedAt;
     private bool _hasWarned;
-    // The largest state since the last requested collection.
+    // The largest state since the collections have had their longest interval. The copies of a large deletion are in use until
+    // the checkpoint has written it, so one collection after the deletion is not enough.
     private StateSize _largest;
     private long _usedAtRequest;
 
@@ -71,7 +72,8 @@ internal sealed partial class MemoryMonitor(
         CheckLimits(Math.Max(tree, usage.Live));
         if (!IsCollectionUseful(usage, size) || !_backoff.TryStart(IsUrgent(usage)))
             return;
-        _largest = size;
+        if (_backoff.IsAtMaxInterval)
+            _largest = size;
         _usedAtRequest = usage.Used;
         memory.RequestCollection();
     }
@@ -99,10 +101,15 @@ internal sealed partial class MemoryMonitor(
     // also become free while the state stays the same, and a silo that rejects writes may never collect by itself.
     private bool IsCollectionUseful(in MemoryUsage usage, in StateSize size)
     {
-        if (pipeline.HasRoomToGrow)
-            return usage.Used >= limits.Hard || (!_hasWarned && usage.Used >= limits.Soft);
-        return usage.Live >= limits.ThresholdAfter(limits.Hard)
-            && (size.IsLessThan(_largest) || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit);
+        bool hasShrunk = size.IsLessThan(_largest);
+        if (!pipeline.HasRoomToGrow)
+        {
+            return usage.Live >= limits.ThresholdAfter(limits.Hard)
+                && (hasShrunk || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit);
+        }
+        if (usage.Used >= limits.Hard)
+            return true;
+        return _hasWarned ? hasShrunk && usage.Live > limits.Base + size.TreeBytes : usage.Used >= limits.Soft;
     }
 
     // The growth is so large that, if it is the tree, the limit would soon be far exceeded.
@@ -161,6 +168,8 @@ internal sealed class CollectionBackoff(TimeProvider time)
 
     private TimeSpan _interval = TimeSpan.Zero;
     private long _last;
+
+    public bool IsAtMaxInterval => _interval == _maxInterval;
 
     /// <param name="isUrgent">Whether to wait only for the minimum interval.</param>
     public bool TryStart(bool isUrgent)

@@ -13,7 +13,7 @@ internal ref struct FrameSplitter
     private ReadOnlySequence<byte> _left;
     private ReadOnlySpan<byte> _first;
     // A rented array for the frame that spans segments.
-    private byte[]? _copy;
+    private Payload _copy;
 
     public FrameSplitter(ReadOnlySequence<byte> input, int maxFrameLength)
     {
@@ -63,9 +63,8 @@ internal ref struct FrameSplitter
 
     public void Dispose()
     {
-        if (_copy is not null)
-            BufferPool.Return(_copy);
-        _copy = null;
+        Payload.Release(ref _copy);
+        _copy = default;
     }
 
     private bool TryPeekAcrossSegments(out ReadOnlySpan<byte> frame)
@@ -85,9 +84,9 @@ internal ref struct FrameSplitter
             return false;
         }
         Dispose();
-        _copy = BufferPool.Rent(length);
-        rest.Slice(LengthBytes, length).CopyTo(_copy);
-        frame = _copy.AsSpan(0, length);
+        _copy = Payload.Allocate(length);
+        rest.Slice(LengthBytes, length).CopyTo(_copy.Writable);
+        frame = _copy.Span;
         return true;
     }
 }

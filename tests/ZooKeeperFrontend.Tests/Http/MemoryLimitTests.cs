@@ -138,6 +138,34 @@ public sealed class MemoryLimitTests
         await Task.WhenAll(clients.Select(static client => client.DisposeAsync().AsTask()));
     }
 
+    [SiloFact(Timeout = 300_000)]
+    public async Task Close_of_the_largest_session_makes_no_create_fail()
+    {
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions
+        {
+            NeedsNewProcess = true,
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"0x{384 << 20:x}" },
+        });
+        await using var owner = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        await using var other = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        other.KeepAlive(TimeSpan.FromSeconds(2));
+        foreach (int[] part in Enumerable.Range(0, 64_000).Chunk(500))
+        {
+            var creates = part.Select(static i => MultiOperation.Create($"/{i:d1000}", null, mode: CreateMode.Ephemeral));
+            Assert.True((await owner.MultiAsync([.. creates])).IsOk);
+        }
+
+        await owner.CloseSessionAsync();
+
+        // The checkpoint reads the entry again during these seconds.
+        for (int i = 0; i < 100; i++)
+        {
+            Assert.True((await other.CreateAsync($"/after-{i}", new byte[5000])).IsOk, silo.Output);
+            await Task.Delay(100);
+        }
+        Assert.DoesNotContain("above the hard limit", silo.Output);
+    }
+
     private static Task WaitUntilDegradedAsync(HttpClient http) => Wait.UntilAsync(
         async () =>
         {

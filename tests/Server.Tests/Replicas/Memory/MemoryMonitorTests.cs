@@ -101,6 +101,24 @@ public sealed class MemoryMonitorTests : IDisposable
         Assert.False(_pipeline.HasRoomToGrow);
     }
 
+    [Theory]
+    [InlineData(250)]
+    [InlineData(301)]
+    public void Copies_of_a_large_deletion_count_only_while_they_are_in_use(int megabytes)
+    {
+        CheckAfterASecond();
+        _znodes = 0;
+        _memory.Tree = megabytes * Megabyte;
+        SecondsUntil(() => _monitor.IsAboveSoftLimit);
+        for (int second = 0; second < 3; second++)
+            CheckAfterASecond();
+
+        _memory.Garbage = 0;
+        _memory.Tree = 70 * Megabyte;
+
+        Assert.True(SecondsUntil(() => _pipeline.HasRoomToGrow && !_monitor.IsAboveSoftLimit) <= 8);
+    }
+
     [Fact]
     public void Limit_lifts_when_memory_is_free_without_any_delete()
     {
