@@ -64,12 +64,13 @@ internal sealed class DeleteValidator(ValidationContext context)
     }
 
     /// <summary>Deletes as many of a session's ephemerals as fit into the entry, and at least one.</summary>
-    public void DeleteSome(List<byte[]> ephemerals)
+    public void DeleteSome(EphemeralList ephemerals)
     {
         var mark = context.Batch.BeginMulti();
         int count = 0;
-        foreach (byte[] path in ephemerals)
+        foreach (var ephemeral in ephemerals.ListPaths())
         {
+            var path = ephemeral.Span;
             if (count > 0 && !context.HasRoomFor(path.Length))
                 break;
             _changes.TryGetZnode(path, out var znode);

@@ -141,45 +141,23 @@ internal sealed class InFlightChanges
         _byZxid.Enqueue((session.Zxid, id));
     }
 
-    /// <summary>The paths of a session's ephemerals, sorted.</summary>
-    public List<byte[]> EphemeralsOf(long sessionId)
+    /// <summary>Whether an entry in flight changes a znode, other than by closing its session.</summary>
+    public bool IsChanged(ReadOnlySpan<byte> path) => _byPath.ContainsKey(path);
+
+    /// <summary>Deletes an ephemeral of a session that <see cref="CloseSession"/> closes in the same entry.</summary>
+    public void DeleteByClose(ReadOnlySpan<byte> path, long zxid)
     {
-        var paths = new List<byte[]>();
-        if (_state.Sessions.TryGetValue(sessionId, out var session))
-        {
-            paths.EnsureCapacity(session.Ephemerals.Count);
-            foreach (Znode node in session.Ephemerals)
-            {
-                byte[] path = node.GetPath();
-                if (!IsDeletedByClose(node) && (_znodes.Count == 0 || !_znodes.ContainsKey(path)))
-                    paths.Add(path);
-            }
-        }
-        foreach (var (path, znode) in _znodes)
-        {
-            if (znode.Exists && znode.EphemeralOwner == sessionId)
-                paths.Add(path);
-        }
-        Sort(paths);
-        return paths;
+        if (IsChanged(path))
+            SetZnode(path, PendingZnode.Deleted(zxid));
+        var parentPath = ZnodePath.ParentOf(path);
+        TryGetZnode(parentPath, out var parent);
+        parent.ChildCount--;
+        parent.Zxid = zxid;
+        SetZnode(parentPath, parent);
     }
 
-    /// <summary>Closes a session and deletes its ephemerals, which <see cref="EphemeralsOf"/> has listed.</summary>
-    public void CloseSession(long sessionId, List<byte[]> ephemerals, long zxid)
+    public void CloseSession(long sessionId, long zxid)
     {
-        for (int first = 0, next; first < ephemerals.Count; first = next)
-        {
-            var parentPath = ZnodePath.ParentOf(ephemerals[first]);
-            for (next = first; next < ephemerals.Count && ZnodePath.ParentOf(ephemerals[next]).SequenceEqual(parentPath); next++)
-            {
-                if (_znodes.Count > 0 && _znodes.ContainsKey(ephemerals[next]))
-                    SetZnode(ephemerals[next], PendingZnode.Deleted(zxid));
-            }
-            TryGetZnode(parentPath, out var parent);
-            parent.ChildCount -= next - first;
-            parent.Zxid = zxid;
-            SetZnode(parentPath, parent);
-        }
         _closes[sessionId] = zxid;
         SetSession(sessionId, new PendingSession(false, 0, default, zxid));
     }
@@ -291,19 +269,6 @@ internal sealed class InFlightChanges
             _undo.Add((path, before));
         else
             _byZxid.Enqueue((zxid, path));
-    }
-
-    // Ephemerals are often created in the order of their names, and then the list is already sorted.
-    private static void Sort(List<byte[]> paths)
-    {
-        for (int i = 1; i < paths.Count; i++)
-        {
-            if (paths[i - 1].AsSpan().SequenceCompareTo(paths[i]) > 0)
-            {
-                paths.Sort(static (a, b) => a.AsSpan().SequenceCompareTo(b));
-                return;
-            }
-        }
     }
 
     private void EndTransaction()

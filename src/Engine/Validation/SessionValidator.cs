@@ -54,23 +54,27 @@ internal sealed class SessionValidator(ValidationContext context, DeleteValidato
             return ErrorCode.SessionExpired;
         if (close.AttachZxid is { } expected && expected != session.AttachZxid)
             return ErrorCode.SessionMoved;
-        var ephemerals = _changes.EphemeralsOf(close.SessionId);
+        var ephemerals = new EphemeralList(context.State, _changes, close.SessionId);
         // Only an earlier version or ZooKeeper lets a session grow this large.
-        if (!context.HasRoomFor(ephemerals.Sum(static path => (long)WriteLimits.BytesOfDeletion(path.Length))))
+        if (!context.HasRoomFor(ephemerals.MaxDeletionBytes) && !context.HasRoomFor(ephemerals.MeasureDeletions()))
         {
             deletes.DeleteSome(ephemerals);
             isPartial = true;
             return ErrorCode.Ok;
         }
         var mark = context.Batch.BeginCloseSession(close.SessionId);
-        foreach (byte[] path in ephemerals)
+        int count = 0;
+        foreach (var ephemeral in ephemerals.ListPaths())
         {
+            var path = ephemeral.Span;
             if (_quotas.AreAffectedBy(path) && _changes.TryGetZnode(path, out var znode))
                 _quotas.Delete(path, znode.DataLength, context.Zxid);
+            _changes.DeleteByClose(path, context.Zxid);
             context.Batch.WriteDelete(path);
+            count++;
         }
-        context.Batch.EndList(mark, ephemerals.Count);
-        _changes.CloseSession(close.SessionId, ephemerals, context.Zxid);
+        context.Batch.EndList(mark, count);
+        _changes.CloseSession(close.SessionId, context.Zxid);
         return ErrorCode.Ok;
     }
 }

@@ -9,14 +9,10 @@ internal sealed class DeferredEvents
     /// that follow.</summary>
     public const int MaxAtOnce = 256;
 
-    private readonly Queue<IDeferredEvent> _events = new();
-
-    private interface IDeferredEvent
-    {
-        /// <summary>Notifies up to <paramref name="max"/> watchers, and subtracts them from it. Returns whether all are
-        /// notified.</summary>
-        bool TryDispatch(ref int max);
-    }
+    // Structs, because one entry can defer millions of events, and the collector would copy each object twice.
+    private readonly Queue<DeferredEvent> _events = new();
+    // The recipients that the first event has yet to reach; null before it begins.
+    private IEnumerator<object>? _recipients;
 
     /// <summary>Whether new events are deferred.</summary>
     public bool IsDeferring { get; private set; }
@@ -24,23 +20,27 @@ internal sealed class DeferredEvents
     /// <summary>Defers all events until <see cref="TryDispatch"/> has sent the last one.</summary>
     public void Begin() => IsDeferring = true;
 
-    /// <summary>Defers an event.</summary>
-    /// <param name="delivery">The event.</param>
-    /// <param name="recipients">Enumerated when all earlier events are sent.</param>
-    /// <param name="notify">Sends the event to one recipient.</param>
-    public void Add<T>(EventDelivery delivery, IEnumerable<T> recipients, Action<EventDelivery, T> notify)
-    {
-        IsDeferring = true;
-        _events.Enqueue(new DeferredEvent<T>(delivery, recipients.GetEnumerator(), notify));
-    }
+    public void Add(in EventDelivery delivery, Watcher watcher) => Add(new DeferredEvent(delivery, watcher, default));
+
+    public void Add(in EventDelivery delivery, EventFeed feed) => Add(new DeferredEvent(delivery, feed, default));
+
+    /// <summary>Defers an event for watchers that each lose a one-shot watch.</summary>
+    public void Add(in EventDelivery delivery, HashSet<Watcher> watchers, WatchedPath watch) =>
+        Add(new DeferredEvent(delivery, watchers, watch));
 
     /// <summary>Notifies up to <paramref name="max"/> watchers. Returns whether all events are sent.</summary>
     public bool TryDispatch(int max)
     {
         while (max > 0 && _events.TryPeek(out var next))
         {
-            if (next.TryDispatch(ref max))
+            int notified = Dispatch(next, max);
+            if (notified < max)
+            {
                 _events.Dequeue();
+                _recipients = null;
+            }
+            // An event of a feed without idle cursors is work, too.
+            max -= Math.Max(1, notified);
         }
         if (_events.Count > 0)
             return false;
@@ -51,22 +51,37 @@ internal sealed class DeferredEvents
         return true;
     }
 
-    private sealed class DeferredEvent<T>(EventDelivery delivery, IEnumerator<T> recipients, Action<EventDelivery, T> notify)
-        : IDeferredEvent
+    // Active cursors read an event as soon as it is appended. So it is appended only when its turn has come.
+    private static IEnumerable<object> ListRecipients(in DeferredEvent deferred) => deferred.Recipients switch
     {
-        public bool TryDispatch(ref int max)
-        {
-            delivery.Begin();
-            int before = max;
-            while (max > 0 && recipients.MoveNext())
-            {
-                notify(delivery, recipients.Current);
-                max--;
-            }
-            bool isComplete = max > 0;
-            // An event of a feed without idle cursors is work, too.
-            max = Math.Min(max, before - 1);
-            return isComplete;
-        }
+        EventFeed feed => feed.Append(deferred.Delivery.Shared),
+        HashSet<Watcher> watchers => watchers,
+        var watcher => [watcher],
+    };
+
+    private void Add(in DeferredEvent deferred)
+    {
+        IsDeferring = true;
+        _events.Enqueue(deferred);
     }
+
+    // Returns the number of notified watchers.
+    private int Dispatch(in DeferredEvent deferred, int max)
+    {
+        var delivery = deferred.Delivery.Begin();
+        _recipients ??= ListRecipients(deferred).GetEnumerator();
+        int notified = 0;
+        for (; notified < max && _recipients.MoveNext(); notified++)
+        {
+            if (_recipients.Current is EventFeed.Cursor cursor)
+                delivery.Pass(cursor);
+            else if (deferred.Recipients is Watcher only)
+                delivery.Notify(only);
+            else
+                delivery.NotifyOnce((Watcher)_recipients.Current, deferred.Watch);
+        }
+        return notified;
+    }
+
+    private readonly record struct DeferredEvent(EventDelivery Delivery, object Recipients, WatchedPath Watch);
 }

@@ -21,7 +21,7 @@ internal readonly ref struct WatchDispatcher(
     {
         var delivery = CreateDelivery();
         if (deferred.IsDeferring)
-            deferred.Add(delivery, [watcher], static (delivery, watcher) => delivery.Notify(watcher));
+            deferred.Add(delivery, watcher);
         else
             delivery.Begin().Notify(watcher);
     }
@@ -32,7 +32,7 @@ internal readonly ref struct WatchDispatcher(
         var delivery = CreateDelivery();
         if (deferred.IsDeferring || watchers.Count > DeferredEvents.MaxAtOnce)
         {
-            deferred.Add(delivery, watchers, NotifyOnce(watch));
+            deferred.Add(delivery, watchers, watch);
             return;
         }
         delivery.Begin();
@@ -46,23 +46,13 @@ internal readonly ref struct WatchDispatcher(
         var delivery = CreateDelivery();
         if (deferred.IsDeferring || feed.IdleCount > DeferredEvents.MaxAtOnce)
         {
-            deferred.Add(delivery, AppendLater(feed, delivery.Shared), static (delivery, cursor) => delivery.Pass(cursor));
+            deferred.Add(delivery, feed);
             return;
         }
         delivery.Begin();
         var cursors = feed.Append(delivery.Shared);
         for (int i = 0; i < cursors.Count; i++)
             delivery.Pass(cursors[i]);
-    }
-
-    private static Action<EventDelivery, Watcher> NotifyOnce(WatchedPath watch) =>
-        (delivery, watcher) => delivery.NotifyOnce(watcher, watch);
-
-    // Active cursors read an event as soon as it is appended. So it is appended only when its turn has come.
-    private static IEnumerable<EventFeed.Cursor> AppendLater(EventFeed feed, SharedEvent shared)
-    {
-        foreach (var cursor in feed.Append(shared))
-            yield return cursor;
     }
 
     private EventDelivery CreateDelivery() => new(events, events.Share(Event, acl, number), IsForDataWatches);
