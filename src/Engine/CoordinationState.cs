@@ -144,6 +144,18 @@ internal sealed class CoordinationState
             && !QuotaPath.IsBelowRoot(path) && _unsettledAcls?.Contains(node) != true;
     }
 
+    /// <summary>Frees the znodes, which are most of the memory. The state cannot be read or changed afterwards.</summary>
+    public void Discard()
+    {
+        Tree.Discard();
+        ExpiringZnodes.Clear();
+        foreach (var session in _sessions.Values)
+        {
+            session.OwnedEphemerals = null;
+            session.Responses = null;
+        }
+    }
+
     internal void EndEntry(in EntryHeader header)
     {
         LastZxid = header.Zxid;

@@ -1,5 +1,6 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Quotas;
+using Coordination.Engine.Tree;
 
 namespace Coordination.Engine;
 
@@ -21,6 +22,7 @@ internal sealed class IncrementalApply
     private readonly List<ChangeResult>? _results;
     private readonly long _closedSession;
     private ChangeList.Reader _changes;
+    private int _changeCount;
     private bool _isChanged;
 
     internal IncrementalApply(CoordinationState state, in LogEntry entry, List<ChangeResult> results)
@@ -97,6 +99,8 @@ internal sealed class IncrementalApply
     {
         for (; max > 0 && !_isChanged; max--)
         {
+            if (_closedSession != 0 && _changeCount++ % ZnodeIndex.PrefetchCount == 0)
+                _state.Tree.Prefetch(_changes);
             if (_changes.TryRead(out var change))
                 _state.Apply(_header, change, _results!);
             else

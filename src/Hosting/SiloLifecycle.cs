@@ -103,6 +103,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("close the ports", Do(() => _ports?.Dispose())),
         ("close the store", _ => DisposeAsync(_store)),
         ("close the mode, unless the silo restarts", _ => CloseModeAsync()),
+        ("free the tree for the restart", Do(DiscardTreeForRestart)),
     ];
 
     /// <summary>Starts the tasks of a silo that accepts writes.</summary>
@@ -185,6 +186,16 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     {
         _restarts = _restartReason is not null && !stop.IsCancellationRequested && !_abandoned.IsCancellationRequested;
         return _restarts ? Task.CompletedTask : mode.CloseAsync();
+    }
+
+    // Libraries keep the old services reachable, as Orleans does while it retries the cancellation of a request. The heap may have
+    // no room for two trees.
+    private void DiscardTreeForRestart()
+    {
+        if (!_restarts || _state?.Replica is not { } replica)
+            return;
+        using (replica.Lock.EnterWrite())
+            replica.State.Discard();
     }
 
     // Returns the reason for a restart, or null.

@@ -36,6 +36,32 @@ public sealed class PauseTests(ITestOutputHelper output)
         output.WriteLine(await load.VerifyAsync());
     });
 
+    [Fact]
+    public async Task Server_whose_tree_fills_most_of_its_heap_restarts_after_a_pause()
+    {
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.Default with
+        {
+            NeedsNewProcesses = true,
+            Environment = static _ => new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"0x{384 << 20:x}" },
+        });
+        const int Znodes = 3500;
+        byte[] data = new byte[60_000];
+        await using (var writer = await cluster.ConnectAsync(1))
+        {
+            foreach (int[] part in Enumerable.Range(0, Znodes).Chunk(15))
+                Assert.True((await writer.MultiAsync([.. part.Select(i => MultiOperation.Create($"/{i}", data))])).IsOk);
+        }
+        int paused = (await cluster.FindLeaderAsync() + 1) % cluster.Silos.Count;
+
+        cluster.Silos[paused].Pause();
+        await Task.Delay(ClusterOptions.Default.Lease + TimeSpan.FromSeconds(5));
+        cluster.Silos[paused].Continue();
+
+        await cluster.ExpectDeathAndRestartAsync(paused);
+        await using var reader = await cluster.ConnectAsync(paused);
+        Assert.Equal(data.Length, (await reader.ExistsAsync($"/{Znodes - 1}")).Value.DataLength);
+    }
+
     [Theory]
     [ClusteredModes]
     public async Task Silo_paused_beyond_the_sync_limit_serves_no_stale_reads(ClusterMode mode)

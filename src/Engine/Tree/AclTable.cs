@@ -92,6 +92,12 @@ internal sealed class AclTable
         _free.Push(id);
     }
 
+    internal void Discard()
+    {
+        _ids.Clear();
+        _slots.Clear();
+    }
+
     private readonly record struct Slot(byte[] Encoded, Acl[] Acls, int Uses)
     {
         // The encoding, its text in UTF-16, and the objects of each entry.

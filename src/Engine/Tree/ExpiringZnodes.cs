@@ -6,7 +6,7 @@ namespace Coordination.Engine.Tree;
 /// removed znode was already visited.</remarks>
 internal sealed class ExpiringZnodes
 {
-    private readonly OwnedZnodes _znodes = new();
+    private OwnedZnodes _znodes = new();
 
     internal ExpiringZnodes()
     {
@@ -58,6 +58,8 @@ internal sealed class ExpiringZnodes
         }
         return paths;
     }
+
+    internal void Clear() => _znodes = new OwnedZnodes();
 
     internal void Add(Znode node) => _znodes.Add(node);
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Coordination.Engine.Log;
 
 namespace Coordination.Engine.Tree;
 
@@ -11,6 +12,8 @@ namespace Coordination.Engine.Tree;
 /// </remarks>
 internal sealed class ZnodeIndex
 {
+    public const int PrefetchCount = 64;
+
     // A link is the position of a slot plus one, so that an empty bucket is the default value.
     private const int End = 0;
 
@@ -20,10 +23,15 @@ internal sealed class ZnodeIndex
     private bool _isLoading;
     // The number of slots at the end that are in no chain yet. It is 0 except during a load.
     private int _unlinked;
+    // Only written, so that the compiler keeps the loads of Prefetch.
+    private int _prefetched;
 
     public ZnodeIndex() => _buckets.Add(default);
 
     public int Count => _slots.Count;
+
+    /// <summary>All znodes, unordered.</summary>
+    public IEnumerable<Znode> Znodes => Enumerable.Range(0, Count).Select(index => _slots[index].Node);
 
     /// <summary>Until <see cref="EndLoad"/>, added znodes are linked only when they are needed, many at once, so that the cache
     /// misses overlap. Meanwhile only one thread may use the index, also for searches, and a call can take long.</summary>
@@ -50,6 +58,34 @@ internal sealed class ZnodeIndex
             return null;
         LinkAll();
         return Find(path);
+    }
+
+    /// <summary>Loads the znodes of the next <see cref="PrefetchCount"/> deletions into the processor's cache.</summary>
+    /// <remarks>A search in a large tree misses the cache four times, and each miss must wait for the previous one. Here, each
+    /// loop takes one step of all searches, so that their misses overlap.</remarks>
+    public void Prefetch(ChangeList.Reader changes)
+    {
+        Span<uint> hashes = stackalloc uint[PrefetchCount];
+        Span<int> links = stackalloc int[PrefetchCount];
+        int count = 0;
+        while (count < PrefetchCount && changes.TryRead(out var change))
+            hashes[count++] = PathHash.Of(change.Path.Span);
+        for (int i = 0; i < count; i++)
+            links[i] = BucketOf(hashes[i]).First;
+        int sum = 0;
+        foreach (int link in links[..count])
+            sum += link == End ? 0 : _slots[link - 1].Next;
+        for (int i = 0; i < count; i++)
+        {
+            while (links[i] != End && _slots[links[i] - 1].Hash != hashes[i])
+                links[i] = _slots[links[i] - 1].Next;
+        }
+        foreach (int link in links[..count])
+            sum += link == End ? 0 : _slots[link - 1].Node.Data.Length;
+        // Each deletion moves the last slot.
+        for (int i = Math.Max(0, _slots.Count - count); i < _slots.Count; i++)
+            sum += BucketOf(_slots[i].Hash).First;
+        _prefetched = sum;
     }
 
     public void Add(Znode node, ReadOnlySpan<byte> path)

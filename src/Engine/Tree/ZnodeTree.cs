@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 
 namespace Coordination.Engine.Tree;
 
@@ -9,7 +10,9 @@ internal sealed class ZnodeTree
     // The object, the header of its array, and its places in the index and among its siblings, without unused capacity.
     internal const int MinBytesPerZnode = 144;
 
-    private readonly ZnodeIndex _index = new();
+    private ZnodeIndex _index = new();
+    // Null after Discard.
+    private Znode? _root = new(null, default, default, hasData: true);
     // The part of ApproximateDataSize that is not stored: each path up to its last slash.
     private long _parentPathBytes;
 
@@ -17,7 +20,7 @@ internal sealed class ZnodeTree
     {
     }
 
-    public Znode Root { get; private set; } = new(null, default, default, hasData: true);
+    public Znode Root => _root ?? throw new ObjectDisposedException(nameof(ZnodeTree));
 
     public AclTable Acls { get; } = new();
 
@@ -37,7 +40,29 @@ internal sealed class ZnodeTree
     public long LastAclZxid { get; internal set; }
 
     /// <summary>Finds a znode by its path in UTF-8. An invalid path is not found.</summary>
-    public Znode? Find(ReadOnlySpan<byte> path) => ZnodePath.IsRoot(path) ? Root : _index.Find(path);
+    public Znode? Find(ReadOnlySpan<byte> path)
+    {
+        var root = Root;
+        return ZnodePath.IsRoot(path) ? root : _index.Find(path);
+    }
+
+    /// <summary>Frees all znodes, even if something still refers to this tree or to one of its znodes. Later searches throw, so
+    /// that no znode seems to be missing.</summary>
+    internal void Discard()
+    {
+        Root.OwnChildren = null;
+        foreach (var node in _index.Znodes)
+        {
+            node.OwnChildren = null;
+            node.MarkDeleted();
+        }
+        _root = null;
+        _index = new ZnodeIndex();
+        Acls.Discard();
+    }
+
+    /// <inheritdoc cref="ZnodeIndex.Prefetch"/>
+    internal void Prefetch(ChangeList.Reader changes) => _index.Prefetch(changes);
 
     /// <inheritdoc cref="ZnodeIndex.BeginLoad"/>
     internal void BeginLoad() => _index.BeginLoad();
@@ -136,7 +161,7 @@ internal sealed class ZnodeTree
             node.OwnChildren = new ZnodeChildren { Created = record.CreatedChildren, Pzxid = record.Pzxid };
         if (parent is null)
         {
-            Root = node;
+            _root = node;
         }
         else
         {
