@@ -24,11 +24,8 @@ public sealed class BackupProgramTests : IDisposable
         var code = await DocumentationPage.ReadCodeAsync("docs/operate/backup.md");
         int port = FreePort.Take();
         string bucket = Directory.CreateDirectory(_files.Combine("s3/backups")).FullName;
-        await File.WriteAllTextAsync(
-            _files.Combine("rclone.conf"),
-            $"[s3]\ntype=s3\nprovider=Rclone\nendpoint=http://127.0.0.1:{port}\n"
-            + "access_key_id=tester\nsecret_access_key=password\n");
-        string rclone = $"rclone --config '{_files.Combine("rclone.conf")}'";
+        string rclone = $"env RCLONE_S3_PROVIDER=Other RCLONE_S3_ENDPOINT=http://127.0.0.1:{port} "
+            + "RCLONE_S3_ACCESS_KEY_ID=tester RCLONE_S3_SECRET_ACCESS_KEY=password rclone";
         using var stopping = new CancellationTokenSource();
         var serving = ClientProgram.RunAsync(
             new ProcessStartInfo(
@@ -48,8 +45,7 @@ public sealed class BackupProgramTests : IDisposable
             }
             Directory.Delete(Backups, recursive: true);
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
-            string restore = code["sh"].Single(static block => block.Contains("rclone copy s3:"));
-            restore = restore.Replace("rclone", rclone).Replace("restore backups", "restore backups --wait 0");
+            string restore = code["sh"].Single(static block => block.Contains("rclone copy :s3:")).Replace("rclone", rclone);
             Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
             await FetchAsAfterDisasterAsync(port);
 

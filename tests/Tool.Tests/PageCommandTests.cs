@@ -9,13 +9,12 @@ namespace Coordination.Tool.Tests;
 [Trait("Part", "examples")]
 public sealed class PageCommandTests(Servers servers)
 {
+    private const string Alerts = "docs/operate/alerts.md";
     private const string Backup = "docs/operate/backup.md";
-    private const string CommandLine = "docs/reference/cli.md";
+    private const string CommandLine = "docs/reference/tool.md";
     private const string Console = "docs/operate/console.md";
     private const string Jobs = "docs/develop/jobs.md";
     private const string Security = "docs/operate/security.md";
-    private const string Sharing = "docs/operate/sharing.md";
-    private const string Top = "docs/operate/top.md";
 
     private const string Setup = """
         set -e
@@ -39,7 +38,7 @@ public sealed class PageCommandTests(Servers servers)
     {
         string output = await RunWithOwnSiloAsync(await ReadBlockAsync(Console, "echo 'admin:"), $$"""
             curl() { command curl --fail-with-body "$@"; }
-            {{await ReadBlockAsync("docs/reference/http-api.md", "api=http")}}
+            {{await ReadBlockAsync(Console, "api=http")}}
             coordination ls /
             """);
         Assert.Contains("host=db1", output);
@@ -65,7 +64,7 @@ public sealed class PageCommandTests(Servers servers)
     [Fact]
     public async Task Operator_finds_and_limits_a_client()
     {
-        string ending = (await ReadBlockAsync(Top, "$ coordination end-session")).Split('\n')[0][2..];
+        string ending = (await ReadBlockAsync(Alerts, "$ coordination end-session")).Split('\n')[0][2..];
         string output = await RunWithOwnSiloAsync("coordination serve --super-digest super:lK75jTNcA+U9vtVEw5vB51mj/w4=", $$"""
             coordination lock /locks/daily-job -- sh -c 'touch held; sleep 600' &
             await test -e held
@@ -73,9 +72,9 @@ public sealed class PageCommandTests(Servers servers)
             {{ending.Replace("0x10000d2b5f50001", "$session")}} --yes 2>&1
             export COORDINATION_DIGEST=super:secret
             coordination create /billing
-            {{await ReadBlockAsync(Sharing, "coordination status")}}
-            {{await ReadBlockAsync(Top, "--by errors")}}
-            {{await ReadBlockAsync(Sharing, "--hard-count")}}
+            {{await ReadBlockAsync(Alerts, "coordination status")}}
+            {{await ReadBlockAsync(Alerts, "--by errors")}}
+            {{await ReadBlockAsync(Alerts, "--hard-count")}}
             coordination get /zookeeper/quota/billing/zookeeper_limits
             """);
         Assert.Contains("holds the lock /locks/daily-job", output);

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
-/// <summary>The commands of docs/reference/stored-data.md, on the folders of killed servers.</summary>
+/// <summary>The commands that read stored data, on the folders of killed servers.</summary>
 [Trait("Length", "long")]
 public sealed class StoppedFolderTests
 {

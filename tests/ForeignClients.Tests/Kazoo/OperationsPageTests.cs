@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Coordination.ForeignClients.Tests.Kazoo;
 
-/// <summary>The commands of docs/operate/monitoring.md.</summary>
+/// <summary>The commands of docs/operate/monitoring.md, and the script of docs/internals/storage-format.md.</summary>
 public sealed class OperationsPageTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_longestRun = TimeSpan.FromMinutes(2);
@@ -25,7 +25,8 @@ public sealed class OperationsPageTests(ITestOutputHelper output)
         await silo.KillAsync();
         await silo.StartAgainAsync();
 
-        string showData = code["python"].Single().Replace("file:data/", $"file:{silo.DataDirectory}/", StringComparison.Ordinal);
+        string script = await DocumentationPage.ReadBlockAsync("docs/internals/storage-format.md", "import sqlite3");
+        string showData = script.Replace("file:data/", $"file:{silo.DataDirectory}/", StringComparison.Ordinal);
         string data = "";
         await Wait.UntilAsync(
             async () => (data = await RunPythonAsync(showData)).Contains("/report b'running'\n", StringComparison.Ordinal),

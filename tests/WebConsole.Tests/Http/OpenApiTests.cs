@@ -67,7 +67,7 @@ public sealed class OpenApiTests(SharedServers servers)
     public async Task Manual_lists_every_resource()
     {
         using var api = (await servers.GetAsync()).Api();
-        string manual = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs", "reference", "http-api.md"));
+        string manual = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs", "operate", "console.md"));
         foreach (var (template, _) in (await api.GetAsync("openapi.json")).Json["paths"]!.AsObject())
             Assert.Contains(template["/api/v1".Length..].Replace("{path}", "PATH", StringComparison.Ordinal), manual);
     }
