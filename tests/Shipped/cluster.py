@@ -14,7 +14,7 @@ SILOS = ("silo1", "silo2", "silo3")
 
 
 def manual(text: str) -> str:
-    command = command_of("operate/compose.md", text).replace("coordination-ensemble_", f"{PROJECT}_")
+    command = command_of("operate/deployment.md#Docker Compose", text).replace("coordination-ensemble_", f"{PROJECT}_")
     return command.replace("shop.backup", '"$SCRATCH/shop.backup"')
 
 

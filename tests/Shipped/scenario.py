@@ -187,7 +187,7 @@ def upgrade_ensemble() -> None:
 
 def image() -> None:
     def command(text: str) -> str:
-        line = command_of("operate/deployment.md", text).replace(" silo ", f" {PROJECT} ")
+        line = command_of("operate/deployment.md#Containers", text).replace(" silo ", f" {PROJECT} ")
         return line.replace("-v ", f"-v {PROJECT}_").replace("shop.backup", '"$SCRATCH/shop.backup"')
 
     run(command("docker build"))

@@ -57,8 +57,12 @@ def log(text: str) -> None:
 
 
 def block_of(page: str, text: str) -> str:
-    """Returns the first block of commands in a page of the manual that contains a text."""
-    blocks: list[str] = re.findall(r"(?ms)^```sh\n(.*?)^```", (ROOT / "docs" / page).read_text())
+    """Returns the first block of commands that contains a text, in a page of the manual or in its section PAGE#TITLE."""
+    file, _, title = page.partition("#")
+    content = (ROOT / "docs" / file).read_text()
+    if title:
+        content = content.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
+    blocks: list[str] = re.findall(r"(?ms)^```sh\n(.*?)^```", content)
     found = [block for block in blocks if text in block]
     expect(bool(found), f"{page} has no command with '{text}'")
     return found[0]

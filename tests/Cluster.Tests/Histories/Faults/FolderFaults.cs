@@ -13,7 +13,7 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
     private const int SectorLength = 512;
 
     // A running server does not read some pages again, so their damage shows only at a later start. If the file `member` is damaged
-    // too by then, the server cannot repair itself, as docs/reference/ensemble.md says.
+    // too by then, the server cannot repair itself, as docs/operate/ensemble.md says.
     private readonly HashSet<int> _mayHaveHiddenDamage = [];
 
     public LogArchive Archive { get; } = new(ensemble);
