@@ -39,9 +39,17 @@ public sealed class ReadmeTests(UserMachine machine) : IClassFixture<UserMachine
     [Fact]
     public async Task Compose_commands_are_those_of_the_manual()
     {
-        string manual = string.Concat((await DocumentationPage.ReadCodeAsync("docs/operate/compose.md"))["sh"]);
+        string manual = string.Concat((await DocumentationPage.ReadCodeAsync("docs/operate/deployment.md"))["sh"]);
         string commands = await DocumentationPage.ReadBlockAsync("README.md", "docker compose");
         Assert.All(commands.Split('\n'), line => Assert.Contains(line.Split('#')[0].TrimEnd(), manual));
+    }
+
+    [Fact]
+    public async Task Installation_is_that_of_the_manual()
+    {
+        string manual = await DocumentationPage.ReadBlockAsync("docs/start/install.md", "dotnet tool install");
+        string commands = await DocumentationPage.ReadBlockAsync("README.md", "dotnet tool install");
+        Assert.All(manual.Split('\n'), line => Assert.Contains(line.Split('#')[0].TrimEnd(), commands));
     }
 
     private static bool IsProgram(string block) => block.StartsWith("#:project", StringComparison.Ordinal);

@@ -8,9 +8,13 @@ internal sealed partial class PageReader
     private readonly string _text;
     private readonly Queue<(string Language, string Code)> _blocks;
 
-    public PageReader(string page)
+    /// <param name="page">The path of the page in the repository.</param>
+    /// <param name="section">The title of the only section to read, which ends at the next heading of the second level.</param>
+    public PageReader(string page, string? section = null)
     {
         _text = File.ReadAllText(Path.Combine(RepositoryRoot.Path, page));
+        if (section is not null)
+            _text = Assert.Single(_text.Split("\n## "), each => each.StartsWith($"{section}\n", StringComparison.Ordinal));
         _blocks = new(DocumentationPage.BlocksOf(_text));
         Assert.True(_text.AsSpan().Count("```") == 2 * _blocks.Count, $"{page} has a block that is indented or has no language");
     }

@@ -3,11 +3,11 @@ using Coordination.Deployment.Tests.Packages;
 
 namespace Coordination.Deployment.Tests.Newcomer;
 
-/// <summary>The pages of docs/start, one after the other, on a machine that has only the SDK.</summary>
+/// <summary>The pages of docs/start, and the first steps of two other pages, on a machine that has only the SDK.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "start")]
-[Collection(PackagesCollection.Name)]
-public sealed partial class StartPagesTests(PackedLibraries packages, ITestOutputHelper output)
+[Collection(ExclusiveCollection.Name)]
+public sealed partial class StartPagesTests(ITestOutputHelper output)
 {
     private const string Started = "Started version";
 
@@ -15,74 +15,69 @@ public sealed partial class StartPagesTests(PackedLibraries packages, ITestOutpu
     public async Task Every_block_works_in_order()
     {
         Assert.Equal(
-            ["concepts.md", "install.md", "modes.md", "orleans-cluster.md", "three-silos.md", "tutorial.md"],
+            ["concepts.md", "install.md", "tutorial.md"],
             Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "docs", "start")).Select(Path.GetFileName).Order());
+        Assert.Equal("mermaid", Assert.Single(await DocumentationPage.ReadCodeAsync("docs/start/concepts.md")).Key);
         await using var machine = new BareMachine(output);
         await machine.BootAsync();
         var shell = new Terminal(machine);
-        await InstallAsync(new PageReader("docs/start/install.md"), shell);
-        foreach (string page in (string[])["docs/start/concepts.md", "docs/start/modes.md"])
-            Assert.Equal("mermaid", Assert.Single(await DocumentationPage.ReadCodeAsync(page)).Key);
-        // This page installs less than the next one.
-        await machine.CopyAsync(packages.Folder, PackedLibraries.PrintedFolder);
-        await RunOrleansClusterAsync(new PageReader(OrleansClusterTests.Page), shell.Duplicate());
-        var inClone = shell.Duplicate();
-        await inClone.RunAsync($"cd {BareMachine.Clone}");
-        await new Tutorial(inClone).RunAsync();
-        await RunThreeSilosAsync(new PageReader("docs/start/three-silos.md"), shell);
+
+        var install = new PageReader("docs/start/install.md");
+        await shell.RunAsync(install.NextCommands(3));
+        await ServeBrieflyAsync(await OpenFolderAsync(shell, "first"), install.Inline("coordination serve"));
+        string settings = install.Next("xml");
+        await ReferenceCloneAsync(await OpenFolderAsync(shell, "referencing"), install.NextCommands(1)[0]);
+        await UnpackArchiveAsync(install, shell.Duplicate());
+        install.AssertEnd();
+
+        // This section installs curl, with which the test of the tutorial reads the console.
+        var cluster = await OpenFolderAsync(shell, "cluster");
+        await cluster.SaveAsync("nuget.config", settings);
+        await RunOrleansClusterAsync(new PageReader(OrleansClusterTests.Page, "An Orleans cluster without a database"), cluster);
+
+        var tutorial = await OpenFolderAsync(shell, "tutorial");
+        await tutorial.SaveAsync("nuget.config", settings);
+        await new Tutorial(tutorial).RunAsync();
+
+        var postgres = new PageReader("docs/operate/postgresql.md", "Start the silos");
+        await ServeOnPostgresAsync(postgres, await OpenFolderAsync(shell, "postgres"));
     }
 
-    private static async Task InstallAsync(PageReader page, Terminal shell)
+    // The new folder is beside the clone.
+    private static async Task<Terminal> OpenFolderAsync(Terminal shell, string name)
     {
-        await shell.RunAsync(page.NextCommands(2));
-        string[] unpack = page.NextCommands(4);
+        var terminal = shell.Duplicate();
+        await terminal.RunAsync($"mkdir ~/{name}", $"cd ~/{name}");
+        return terminal;
+    }
+
+    private static async Task ReferenceCloneAsync(Terminal shell, string command)
+    {
+        await shell.RunAsync("dotnet new console --no-restore", command);
+        Assert.Contains("Coordination.Client.csproj", await shell.RunAsync("cat *.csproj"));
+    }
+
+    private static async Task UnpackArchiveAsync(PageReader page, Terminal shell)
+    {
+        await shell.RunAsync(page.NextCommands(1)[0], "cd release");
+        string[] unpack = page.NextCommands(3);
         Assert.EndsWith(".tar.gz: OK\n", await shell.RunAsync(unpack[0]));
-        await shell.RunAsync(unpack[1..^1]);
-        var silo = (await ServeAsync(shell, unpack[^1]))[0];
-        Assert.Contains("zookeeper", await shell.RunAsync("coordination ls /"));
-        await silo.InterruptAsync();
-        page.AssertEnd();
+        await shell.RunAsync(unpack[1]);
+        await ServeBrieflyAsync(shell, unpack[2]);
     }
 
-    private static async Task RunThreeSilosAsync(PageReader page, Terminal shell)
+    private static async Task ServeOnPostgresAsync(PageReader page, Terminal shell)
     {
-        string[] one = page.NextCommands(2);
-        var silo = (await ServeAsync(shell, one[0]))[0];
-        await shell.RunAsync(one[1]);
-        await silo.InterruptAsync();
-        await shell.RunAsync(page.NextCommands(1));
-
-        string[] ensemble = page.NextCommands(4), status = page.NextCommands(2), afterKill = page.NextCommands(2);
-        await shell.RunAsync(ensemble[..^3]);
-        await LoseOneOfThreeAsync(shell.Duplicate(), ensemble[^3..], status, afterKill);
-
-        await shell.RunAsync(page.NextCommands(4));
-        string[] database = page.NextCommands(6);
-        // The reader's terminal still has the variable of step 3.
-        await shell.RunAsync([status[0], .. database[..^3]]);
-        await LoseOneOfThreeAsync(shell, database[^3..], status, afterKill);
+        await shell.RunAsync("sudo apt-get install postgresql", "sudo service postgresql start");
+        await shell.RunAsync(page.NextCommands(2));
+        string serve = PackedLibraries.Replace(page.NextCommands(1)[0], "db1,db2", "127.0.0.1");
+        await ServeBrieflyAsync(shell, PackedLibraries.Replace(serve, "10.0.0.1", "127.0.0.1"));
         page.AssertEnd();
-    }
-
-    private static async Task LoseOneOfThreeAsync(Terminal shell, string[] serve, string[] status, string[] afterKill)
-    {
-        var silos = await ServeAsync(shell, serve);
-        Assert.Equal(3, ServerRow().Count(await shell.RunAsync(status)));
-        await silos[0].KillAsync();
-        Assert.Equal("hello", (await shell.RunAsync(afterKill[0])).Trim());
-        await shell.RunAsync(afterKill[1]);
-        silos[0].Start(serve[0]);
-        await silos[0].ExpectAsync(Started);
-        Assert.Equal("again", (await shell.RunAsync("coordination get /greeting --servers 127.0.0.1:2181")).Trim());
-        foreach (var silo in silos)
-            await silo.InterruptAsync();
     }
 
     // OrleansClusterTests injects the faults of the page's table.
     private static async Task RunOrleansClusterAsync(PageReader page, Terminal shell)
     {
-        await shell.RunAsync("mkdir ~/empty", "cd ~/empty");
-        await shell.SaveAsync("nuget.config", (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single());
         await shell.RunAsync(page.NextCommands(5));
         await shell.SaveAsync(page.Inline("Program.cs"), page.Next("csharp"));
         await shell.SaveAsync(page.Inline("appsettings.json"), page.Next("json"));
@@ -113,14 +108,14 @@ public sealed partial class StartPagesTests(PackedLibraries packages, ITestOutpu
         page.AssertEnd();
     }
 
-    // Starts each command in a terminal of its own, and waits for all.
-    private static async Task<Terminal[]> ServeAsync(Terminal shell, params string[] commands)
+    private static async Task ServeBrieflyAsync(Terminal shell, string command)
     {
-        Terminal[] silos = [.. commands.Select(_ => shell.Duplicate())];
-        foreach (var (silo, command) in silos.Zip(commands))
-            silo.Start(command);
-        await Task.WhenAll(silos.Select(static silo => silo.ExpectAsync(Started)));
-        return silos;
+        var silo = shell.Duplicate();
+        silo.Start(command);
+        await silo.ExpectAsync(Started);
+        await shell.RunAsync("coordination create /greeting hello");
+        Assert.Equal("greeting\nzookeeper\n", await shell.RunAsync("coordination ls /"));
+        await silo.InterruptAsync();
     }
 
     [GeneratedRegex(@"^ *(\d +)?127\.0\.0\.1:\d+ ", RegexOptions.Multiline)]

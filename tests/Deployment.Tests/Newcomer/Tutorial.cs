@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Coordination.Deployment.Tests.Newcomer;
 
 /// <summary>The steps of docs/start/tutorial.md.</summary>
-/// <param name="shell">A terminal in the clone that finds the programs coordination and curl.</param>
+/// <param name="shell">A terminal in a folder with the manual's nuget.config, which finds coordination and curl.</param>
 internal sealed partial class Tutorial(Terminal shell)
 {
     private const string Started = "Started version";

@@ -8,7 +8,7 @@ namespace Coordination.Deployment.Tests.Packages;
 [Collection(PackagesCollection.Name)]
 public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHelper output)
 {
-    internal const string Page = "docs/start/orleans-cluster.md";
+    internal const string Page = "docs/develop/embedding.md";
 
     private const int Faults = 3;
 
@@ -124,7 +124,7 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
         if (!Directory.Exists(Path.Combine(project, "bin")))
         {
             Directory.CreateDirectory(folder);
-            string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
+            string settings = (await DocumentationPage.ReadCodeAsync("docs/start/install.md"))["xml"].Single();
             await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), packages.ToActualFolder(settings));
             // One restore is enough, and the latest versions are not the subject.
             string create = Regex.Replace(
@@ -134,7 +134,7 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
                 RegexOptions.Multiline);
             await packages.Machine.RunWithNewPackagesAsync(folder, create);
             await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code["csharp"].Single());
-            await File.WriteAllTextAsync(Path.Combine(project, "appsettings.json"), code["json"].Single());
+            await File.WriteAllTextAsync(Path.Combine(project, "appsettings.json"), code["json"].Last());
             await File.WriteAllTextAsync(Path.Combine(project, "Hooks.cs"), Hooks);
             await packages.Machine.RunWithNewPackagesAsync(project, commands[1]);
         }
@@ -151,7 +151,7 @@ public sealed class OrleansClusterPageTests
         var files = Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "samples", "OrleansCluster"))
             .ToDictionary(static file => Path.GetFileName(file), File.ReadAllText);
         Assert.Equal(files["Program.cs"], code["csharp"].Single());
-        Assert.Equal(files["appsettings.json"], code["json"].Single());
+        Assert.Equal(files["appsettings.json"], code["json"].Last());
         Assert.InRange(files.Values.Sum(static text => text.Count('\n')), 1, 150);
     }
 }

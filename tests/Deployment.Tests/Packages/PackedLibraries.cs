@@ -1,6 +1,6 @@
 namespace Coordination.Deployment.Tests.Packages;
 
-/// <summary>The packages of this repository, packed once for all tests by the command in docs/develop/client.md.</summary>
+/// <summary>The packages of this repository, packed once for all tests by the command in docs/start/install.md.</summary>
 public sealed class PackedLibraries : IAsyncLifetime
 {
     public const string ProjectUrl = "https://coordination.example.org/";
@@ -16,11 +16,11 @@ public sealed class PackedLibraries : IAsyncLifetime
     /// <summary>Replaces the folder of packages that the pages name.</summary>
     public string ToActualFolder(string commands) => Replace(commands, PrintedFolder, Folder);
 
-    /// <summary>Creates a folder whose projects find the packages, as docs/develop/client.md describes.</summary>
+    /// <summary>Creates a folder whose projects find the packages, as docs/start/install.md describes.</summary>
     public async Task<string> CreateFolderAsync(string name, string? feed = null)
     {
         string folder = Directory.CreateDirectory(Path.Combine(Machine.Folder, name)).FullName;
-        string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
+        string settings = (await DocumentationPage.ReadCodeAsync("docs/start/install.md"))["xml"].Single();
         await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), Replace(settings, PrintedFolder, feed ?? Folder));
         return folder;
     }
@@ -33,7 +33,7 @@ public sealed class PackedLibraries : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var page = await DocumentationPage.ReadCodeAsync("docs/develop/client.md");
+        var page = await DocumentationPage.ReadCodeAsync("docs/start/install.md");
         string command = ToActualFolder(page["sh"].First());
         // The projects were built with the tests.
         await UserMachine.RunAsync(
