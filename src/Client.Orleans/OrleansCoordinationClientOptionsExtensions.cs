@@ -12,7 +12,8 @@ public static class OrleansCoordinationClientOptionsExtensions
     /// <param name="options">The options. Only the root in the connection string is used: <c>/</c>, or <c>/app</c>.</param>
     /// <param name="grains">An <c>IClusterClient</c>, or the grain factory of a silo in the same process. It must be usable as long
     /// as the client.</param>
-    /// <remarks>The connection has no IP address, so ACLs with the scheme <c>ip</c> never match.</remarks>
+    /// <remarks>The connection has no IP address, so ACLs with the scheme <c>ip</c> never match. Orleans' own TLS replaces
+    /// the option <c>Tls</c>, and the only limit on connections is the silo's <c>--max-connections</c>.</remarks>
     public static CoordinationClientOptions UseOrleans(this CoordinationClientOptions options, IGrainFactory grains)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -25,7 +25,8 @@ public static class OrleansHostApplicationBuilderExtensions
     /// Orleans client then runs in a separate container. Its <c>IClusterClient</c> always has the key <c>coordination</c>.</param>
     /// <param name="connection">Gateways such as <c>silo1:30000,silo2:30000</c>. A root such as <c>/app</c> can follow, and then
     /// <c>;Cluster=</c>, <c>;Certificate=</c>, <c>;Key=</c>, <c>;Password=</c> and <c>;Trust=</c>. A text without a colon is the
-    /// name of such a string in <c>ConnectionStrings</c>.</param>
+    /// name of such a string in <c>ConnectionStrings</c>. Put quotes around a value that contains a semicolon. Each new connection
+    /// reads the files, so a renewed certificate needs no restart. Without <c>Trust</c>, the system's authorities apply.</param>
     /// <param name="configure">Changes the options of the session, after the sections <c>Coordination:Client</c> and
     /// <c>Coordination:Client:NAME</c>. Their login and their default ACL apply only to a named connection string.</param>
     /// <exception cref="FormatException">The connection string is invalid.</exception>

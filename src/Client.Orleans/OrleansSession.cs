@@ -17,7 +17,9 @@ namespace Coordination.Client;
 /// <para>For a slow reader of watches, the client buffers up to 8 MB for the first path, and down to about 1 MB for further paths.
 /// The session leaves a frozen silo after two fifths of its timeout.</para>
 /// <para>Unlike those of a TCP client, its heartbeats need the thread pool. So while blocking work starves the pool, the session
-/// raises the pool's minimum to 800 threads.</para></remarks>
+/// raises the pool's minimum to 800 threads. It does so when a work item has waited for half a second, and restores the minimum
+/// after 30 seconds without such a wait. It cannot exceed <c>ThreadPool.SetMaxThreads</c> or change a fixed
+/// <c>ThreadPoolMinThreads</c>. Locks and leads are cancelled in time even then.</para></remarks>
 public sealed class OrleansSession : IAsyncDisposable
 {
     private readonly IGrainFactory _grains;
@@ -93,7 +95,8 @@ public sealed class OrleansSession : IAsyncDisposable
 
     /// <summary>Returns each change of some znodes once, in the order of the zxids, also across the loss of silos.</summary>
     /// <remarks>If the log no longer has some, the stream contains <see cref="ZnodeChangeKind.HistoryLost"/> for their path. A slow
-    /// reader costs 1 to 8 MB for each path, and receives the rest from the log.</remarks>
+    /// reader costs 1 to 8 MB for each path, and receives the rest from the log. With several paths, changes arrive one round trip
+    /// later, and those of one multi can arrive in another order, so prefer one tree.</remarks>
     /// <param name="paths">The znodes. They need not exist.</param>
     /// <param name="fromZxid">The zxid after which the stream starts, such as that of a read; by default when it is first
     /// read.</param>

@@ -35,10 +35,21 @@ public sealed class CoordinationClient : ICoordinationClient
 {
     /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> of all clients, which has an activity for each
     /// request. Pass it to OpenTelemetry's <c>AddSource</c>.</summary>
+    /// <remarks>A request, such as <c>getData</c>, has the tags <c>coordination.operation</c>, <c>coordination.path</c>,
+    /// <c>server.address</c> and <c>server.port</c>. A failed request also has <c>error.type</c>. Its status is Error, except after
+    /// a cancellation, NoNode, NodeExists, BadVersion and NotEmpty. A wait for a lock or a lease is <c>acquire</c>, with
+    /// <c>coordination.path</c> and <c>coordination.acquired</c>. An attempt of a job is <c>job PATH</c>, with
+    /// <c>coordination.job</c>, <c>coordination.job.tick</c>, <c>coordination.job.run</c> and <c>coordination.job.attempt</c>. The
+    /// put of a typed element is the parent of its worker's activity.</remarks>
     public const string ActivitySourceName = ClientDiagnostics.Name;
 
     /// <summary>The name of the <see cref="System.Diagnostics.Metrics.Meter"/> of all clients. Pass it to OpenTelemetry's
     /// <c>AddMeter</c>.</summary>
+    /// <remarks>Durations have the tag <c>coordination.operation</c>. Durations and lost connections have <c>server.address</c> and
+    /// <c>server.port</c>. The metrics of jobs and queues have <c>coordination.job</c> or <c>coordination.queue</c>, which is
+    /// <c>other</c> beyond 300 jobs or 100 queues. <c>coordination.job.outcome</c> is succeeded, failed, retried, skipped or
+    /// abandoned, and <c>coordination.queue.outcome</c> is completed, retried, released or dead. A worker counts as hanging after 5
+    /// minutes without a time limit, or 30 seconds beyond its limit.</remarks>
     public const string MeterName = ClientDiagnostics.Name;
 
     private readonly ClientContext _context;

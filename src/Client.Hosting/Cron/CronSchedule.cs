@@ -38,7 +38,8 @@ public sealed partial class CronSchedule : JobSchedule
     /// field for the second; or a macro such as <c>@daily</c> or <c>@every 90s</c>. If both days are restricted, both must match.
     /// After <c>crontab:</c>, <c>quartz:</c>, <c>spring:</c> or <c>eventbridge:</c>, it has the fields of that scheduler, and
     /// <see cref="Warning"/> names a remaining difference. It can begin with <c>CRON_TZ=ZONE</c>. If it means other days in one of
-    /// these dialects, a new job needs a prefix, and <c>cronos:</c> names the default.</param>
+    /// these dialects, a new job needs a prefix, and <c>cronos:</c> names the default. A job that has already stored such an
+    /// expression continues with a warning. An expression has at most 4,096 characters.</param>
     /// <param name="timeZone">The time zone; null for that of the expression, or else UTC.</param>
     /// <exception cref="FormatException">The expression is invalid, or is never due.</exception>
     public static CronSchedule Parse(string expression, TimeZoneInfo? timeZone = null)

@@ -9,9 +9,8 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
 {
     private static readonly string[] s_pages =
     [
-        .. "adapters client hosting jobs locks orleans partitions protecting providers queues recipes watching".Split(' ')
-            .Select(static name => $"{name}.md"),
-        "../reference/connecting.md", "../reference/grains.md",
+        .. "adapters client jobs locks orleans protecting queues recipes".Split(' ').Select(static name => $"{name}.md"),
+        "../../src/Client.Orleans/README.md",
     ];
 
     private readonly Servers _servers = servers;
@@ -27,8 +26,6 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
             static match => match.Groups[1].Value, static match => Unindent(match.Groups[2].Value));
         var there = Fenced().Matches(document).ToDictionary(
             static match => match.Groups[1].Value, static match => match.Groups[2].Value.TrimEnd());
-        // Server.Tests has this example.
-        Assert.True(there.Remove("session"));
         Assert.Equal(here.Keys.Order(StringComparer.Ordinal), there.Keys.Order(StringComparer.Ordinal));
         foreach (var (name, example) in here)
             Assert.Equal(example, there[name]);

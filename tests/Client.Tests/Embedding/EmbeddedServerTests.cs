@@ -137,9 +137,9 @@ public sealed class EmbeddedServerTests : EmbeddingTest
     [Fact]
     public async Task Documented_options_and_client_settings_apply()
     {
-        var code = await DocumentationPage.ReadCodeAsync("docs/develop/embedding.md");
+        string json = await DocumentationPage.ReadBlockAsync("docs/develop/embedding.md", "EnsembleSecretFile");
         string file = Folder.Combine("appsettings.json");
-        await File.WriteAllTextAsync(file, code["json"].Single());
+        await File.WriteAllTextAsync(file, json);
         string secret = Folder.Combine("secret");
         await File.WriteAllTextAsync(secret, "the secret of the servers");
         // The page's servers are on other machines, so this one runs alone.

@@ -19,7 +19,7 @@ namespace Coordination.Client.Tests.Providers;
 [Trait("Length", "long")]
 public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
 {
-    internal const string Page = "docs/develop/providers.md";
+    internal const string Page = "docs/develop/orleans.md";
 
     private const string Path = "/lock";
 

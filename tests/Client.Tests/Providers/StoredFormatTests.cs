@@ -19,7 +19,7 @@ public sealed class StoredFormatTests(Servers servers) : ProviderTest(servers)
         foreach (string path in await LeavesAsync(client, "/orleans"))
             lines.AddRange(path, Regex.Replace((await client.GetDataAsync(path)).Text, "(?<=\"write\":\")[0-9a-f]{24}", "..."));
 
-        string documented = (await DocumentationPage.ReadCodeAsync("docs/internals/provider-znodes.md"))["text"].Single();
+        string documented = (await DocumentationPage.ReadCodeAsync("docs/internals/recipe-znodes.md"))["text"].Single();
         Assert.Equal(documented.Replace("\n  ", "").Replace("\n\n", "\n").TrimEnd(), string.Join('\n', lines));
     }
 

@@ -53,8 +53,8 @@ public sealed class ReadmeTests(PackedLibraries packages)
     public async Task Fragments_compile_with_the_packages_that_their_pages_name()
     {
         string[] fragments = await Task.WhenAll(
-            DocumentationPage.ReadBlockAsync("docs/reference/grains.md", "UseAdoNetClustering"),
-            DocumentationPage.ReadBlockAsync("docs/develop/providers.md", "UseCoordinationReminderService()"),
+            DocumentationPage.ReadBlockAsync("src/Client.Orleans/README.md", "UseAdoNetClustering"),
+            DocumentationPage.ReadBlockAsync("docs/develop/orleans.md", "UseCoordinationReminderService()"),
             DocumentationPage.ReadBlockAsync("docs/operate/security.md", "UseTls"),
             DocumentationPage.ReadBlockAsync("src/Orleans.Local/README.md", "AddLocalOrleans"));
         var byIsUsing = string.Concat(fragments).Split('\n').ToLookup(static line => line.Split(' ') is ["using", _]);

@@ -8,7 +8,7 @@ using Orleans;
 
 namespace Coordination.Server.Tests.Documentation;
 
-/// <summary>Compiles and runs the example of docs/reference/grains.md, and compares it with the page.</summary>
+/// <summary>Compiles and runs the example of src/Grains.Abstractions/README.md, and compares it with the page.</summary>
 public sealed partial class ExampleTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed partial class ExampleTests
         string root = RepositoryRoot.Path;
         string source = await File.ReadAllTextAsync(
             System.IO.Path.Combine(root, "tests", "Server.Tests", "Documentation", "ExampleTests.cs"));
-        string document = await File.ReadAllTextAsync(System.IO.Path.Combine(root, "docs", "reference", "grains.md"));
+        string document = await File.ReadAllTextAsync(System.IO.Path.Combine(root, "src", "Grains.Abstractions", "README.md"));
         string here = string.Join('\n', Marked().Match(source).Groups[1].Value.Split('\n').Select(static line => line.Trim()));
         string there = Fenced().Match(document).Groups[1].Value;
         Assert.NotEmpty(there);

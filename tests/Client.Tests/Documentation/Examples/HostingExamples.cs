@@ -13,7 +13,7 @@ using static Coordination.Client.Tests.Documentation.Examples.ExampleWork;
 
 namespace Coordination.Client.Tests.Documentation.Examples;
 
-/// <summary>The examples of docs/develop/hosting.md.</summary>
+/// <summary>The examples of hosted applications in docs/develop.</summary>
 internal static class HostingExamples
 {
     public static async Task HostAsync(string servers)
@@ -56,7 +56,7 @@ internal static class HostingExamples
 
     public static async Task SettingsAsync(string servers)
     {
-        string json = await DocumentationPage.ReadBlockAsync("docs/develop/hosting.md", "\"ConnectionStrings\"");
+        string json = await DocumentationPage.ReadBlockAsync("docs/develop/client.md", "\"ConnectionStrings\"");
         using var settings = new MemoryStream(Encoding.UTF8.GetBytes(json.Replace("zoo1:2181,zoo2:2181/taier", servers)));
         var builder = Host.CreateApplicationBuilder();
         builder.Configuration.AddJsonStream(settings);

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests.Documentation.Examples;
 
-/// <summary>The examples of docs/develop/watching.md.</summary>
+/// <summary>The examples of docs/develop/recipes.md.</summary>
 internal static class WatchingExamples
 {
     public static async Task CacheAsync(ICoordinationClient client, CancellationToken cancellationToken)
