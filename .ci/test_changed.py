@@ -27,7 +27,7 @@ class ChangedTests(unittest.TestCase):
             "src/WebConsole/Pages/A.razor": "WebConsole",
             "src/Client/Recipes/Queues/A.cs": "Client.Recipes Cluster.ReleasedQueue",
             "docs/operate/console.md": "WebConsole.Browser.PathPrefixTests",
-            "docs/reference/cli.md": "Tool.DocumentationTests",
+            "docs/reference/tool.md": "Tool.DocumentationTests",
             "src/Client/README.md": "Client.Documentation",
             "src/Client/PublicAPI.Unshipped.txt": "Smoke",
             "tests/Client.Tests/Jobs/Firing/A.cs": "Client Quartz4",

@@ -2,7 +2,7 @@ namespace Coordination.Protocol;
 
 /// <summary>An extension of ZooKeeper's protocol.</summary>
 /// <remarks>A client may only use an extension that the server lists in the znode <see cref="ExtensionList.Path"/>, with the
-/// same version. Other servers close the connection when they receive its operation code. docs/reference/protocol.md describes the
+/// same version. Other servers close the connection when they receive its operation code. docs/internals/protocol.md describes the
 /// extensions.</remarks>
 /// <param name="Name">The name, which consists of lower-case letters, digits and hyphens.</param>
 /// <param name="Version">The version, from 1. Another version may have other records.</param>

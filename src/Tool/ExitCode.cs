@@ -2,7 +2,7 @@ using Coordination.Inspection;
 
 namespace Coordination.Tool;
 
-/// <summary>What the program returns; docs/reference/cli.md lists the codes for scripts.</summary>
+/// <summary>What the program returns; docs/reference/tool.md lists the codes for scripts.</summary>
 internal static class ExitCode
 {
     public const int Success = 0;

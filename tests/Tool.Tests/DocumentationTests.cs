@@ -14,7 +14,7 @@ public sealed partial class DocumentationTests(Servers servers, CoordinatingServ
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
     public Task Examples_print_what_the_documentation_shows(ServerKind server) => CoordinatingShell.CheckExamplesAsync(
-        "docs/reference/cli.md", server == ServerKind.Silo ? own.Silo : servers[server], WithoutVariables);
+        "docs/reference/tool.md", server == ServerKind.Silo ? own.Silo : servers[server], WithoutVariables);
 
     [Fact]
     public async Task Admin_server_knows_the_addresses_of_clients()

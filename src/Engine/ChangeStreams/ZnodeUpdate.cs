@@ -21,7 +21,7 @@ internal sealed record ZnodeUpdate(
     public long Length => (long)Path.Length + Data.Length + Previous.Length;
 }
 
-/// <summary>The kinds of updates. The numbers are part of the protocol: see docs/reference/protocol.md.</summary>
+/// <summary>The kinds of updates. The numbers are part of the protocol: see docs/internals/protocol.md.</summary>
 internal enum ZnodeUpdateKind
 {
     Created = 1,

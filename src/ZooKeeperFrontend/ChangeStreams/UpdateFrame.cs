@@ -5,7 +5,7 @@ using Coordination.ZooKeeperFrontend.Requests;
 
 namespace Coordination.ZooKeeperFrontend.ChangeStreams;
 
-/// <summary>Writes the frames of an update watch, whose format is described in docs/reference/protocol.md.</summary>
+/// <summary>Writes the frames of an update watch, whose format is described in docs/internals/protocol.md.</summary>
 internal static class UpdateFrame
 {
     // An update of up to this length still fits the array of a full chunk.

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Cluster.Tests.Spreading;
 
-/// <summary>The two requests of a client that looks for an emptier silo, as docs/reference/protocol.md describes them.</summary>
+/// <summary>The two requests of a client that looks for an emptier silo, as docs/internals/protocol.md describes them.</summary>
 internal static class RawMove
 {
     public const int StayForGood = 0, Stay = 1, Move = 2;

@@ -293,7 +293,7 @@ public sealed class RawZooKeeperClient : RawConnection
         return reply;
     }
 
-    // Extensions of ZooKeeper's protocol; see docs/reference/protocol.md.
+    // Extensions of ZooKeeper's protocol; see docs/internals/protocol.md.
 
     public Task<Reply<Stat>> SetDataOnceAsync(long number, long firstOpen, string path, byte[]? data, int version = -1) =>
         SetDataAsync(path, data, version, new WriteNumber(number, firstOpen));

@@ -190,7 +190,7 @@ public sealed class ZooKeeperImageTests
     [Fact]
     public void Reference_names_only_variables_that_are_read()
     {
-        string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "reference", "migration.md"));
+        string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "migrate", "moving.md"));
         string[] listed = [.. Regex.Matches(page, @"`(ZOO(?:KEEPER)?_\w+[A-Z])`").Select(static match => match.Groups[1].Value)];
         Assert.NotEmpty(listed);
         using var container = new ZooKeeperContainer(string.Join('|', listed.Select(static name => $"{name}=1")));

@@ -6,7 +6,7 @@ namespace Coordination.Hosting.Options.Images;
 /// <summary>All settings of the ZooKeeper server that ran with this process's variables and folders.</summary>
 internal sealed class ContainerConfiguration
 {
-    public const string Manual = "docs/reference/migration.md";
+    public const string Manual = "docs/migrate/moving.md#images-of-zookeeper";
 
     private readonly Container _container;
     private readonly string? _configFile;

@@ -33,7 +33,7 @@ internal static class MinorityPlan
             Misbehavior.ChangingLeaders => (FaultKind.ChangeLeader, 0, lease / 50, lease * 0.6),
             _ => (FaultKind.TakeDatabaseDown, 0, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2) + (lease * 0.7)),
         };
-        // The formula of docs/reference/guarantees.md. Each outage adds its length and a fifth of the lease.
+        // The formula of docs/internals/architecture.md. Each outage adds its length and a fifth of the lease.
         var maxStall = TimeSpan.FromSeconds(Math.Max(5, lease.TotalSeconds));
         var bound = (2 * (shape.MaxTimeout + shape.Tick)) + (3 * maxStall) + (9 * lease);
         if (kind is FaultKind.ChangeLeader or FaultKind.TakeDatabaseDown)

@@ -8,7 +8,7 @@ using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands.Data.Files;
 
-/// <summary>Reads znodes from the tokens of a file. docs/reference/cli.md documents the format.</summary>
+/// <summary>Reads znodes from the tokens of a file. docs/reference/tool.md documents the format.</summary>
 /// <param name="tokens">The tokens.</param>
 /// <param name="maxRequestLength">How long the request that creates a znode may be.</param>
 internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
