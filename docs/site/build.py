@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Builds the manual and the API reference as a static site. A broken link fails the build."""
+"""Builds the manual, the reference of the commands and that of the API as a static site. A broken link fails the build."""
 
 import argparse
+import html
 import json
 import os
 import re
@@ -20,10 +21,18 @@ PAGES = sorted(page for pattern in PATTERNS for page in ROOT.glob(pattern))
 PROJECTS = sorted(
     project for project in ROOT.glob("src/*/*.csproj")
     if (project.parent / "PublicAPI.Shipped.txt").exists() and project.parent.name != "Client.Quartz4")
+TOOL = ROOT / "src/Tool/Coordination.Tool.csproj"
+# The generated page, and the page below which the navigation lists it. Both paths begin in docs.
+COMMANDS = {"name": "Commands and their options", "href": "reference/commands.md"}
+TOOL_PAGE = "reference/tool.md"
 
 # Code is matched first, so that nothing in it is taken for a link.
 CODE_OR_TARGET = re.compile(r"^ *```.*?^ *```$|`[^`]*`|(?<=\]\()(?P<path>[^)#:\s]+)(?=[)#])", re.MULTILINE | re.DOTALL)
 LINK = re.compile(r"\[([^\]]+)\]\(([^)]+)\)")
+HELP_ROW = re.compile(r"  (\S.*?)(?:  +(.*))?")
+
+# The name and the meaning of a command, an argument or an option.
+Row = tuple[str, str]
 
 
 def dotnet(*arguments: str | Path) -> None:
@@ -56,6 +65,9 @@ def navigation(index: str) -> Iterator[dict[str, object]]:
     for section in index.split("\n## ")[1:]:
         title, *lines = section.splitlines()
         rows = [[{"name": name, "href": target} for name, target in LINK.findall(line)] for line in lines]
+        for links in rows:
+            if any(link["href"] == TOOL_PAGE for link in links):
+                links.append(COMMANDS)
         yield {"name": title, "items": [{**links[0], "items": links[1:]} for links in rows if links]}
 
 
@@ -72,6 +84,68 @@ def copy_pages(folder: Path, sources: str) -> None:
         {"name": "Manual", "href": "docs/"},
         {"name": ".NET API", "href": "api/", "topicUid": "Coordination.Client"},
     ]))
+
+
+def read_help(tool: Path, *command: str) -> dict[str, list[Row]]:
+    """Returns the sections of a command's --help, by their titles."""
+    run = subprocess.run(["dotnet", tool, *command, "--help"], stdout=subprocess.PIPE, encoding="utf-8", check=False)
+    if run.returncode != 0:
+        sys.exit(f"error: coordination {' '.join([*command, '--help'])} failed")
+    sections: dict[str, list[Row]] = {}
+    rows: list[Row] = []
+    for line in run.stdout.splitlines():
+        if row := HELP_ROW.fullmatch(line.rstrip()):
+            rows.append((row[1], row[2] or ""))
+        elif line.endswith(":"):
+            rows = sections[line[:-1]] = []
+    return sections
+
+
+def escape(text: str) -> str:
+    return re.sub(r"[*<\\|@$_\[]", r"\\\g<0>", text)
+
+
+def describe_command(tool: Path, common: set[str], *command: str) -> Iterator[str]:
+    """Yields the paragraphs of a command or its subcommands, without the options whose meaning is in `common`."""
+    sections = read_help(tool, *command)
+    if "Commands" in sections:
+        for name, _ in sections["Commands"]:
+            yield from describe_command(tool, common, *command, name.split()[0])
+        return
+    yield f"### {' '.join(command)}"
+    yield escape(sections["Description"][0][0])
+    if rows := [*sections.get("Arguments", []), *(row for row in sections["Options"] if row[1] not in common)]:
+        yield format_rows(rows)
+    if lines := sections.get("JSON output"):
+        yield "**JSON output:** " + escape(" ".join(line for line, _ in lines))
+
+
+def format_rows(rows: list[Row]) -> str:
+    # A table's code span would show the backslash of an escaped bar.
+    lines = [f"| <code>{html.escape(name).replace('|', '&#124;')}</code> | {escape(meaning)} |" for name, meaning in rows]
+    return "\n".join(["| argument or option | meaning |", "|---|---|", *lines])
+
+
+def describe_commands() -> Iterator[str]:
+    """Yields the paragraphs of the page that has the help of the built tool."""
+    tool = next(TOOL.parent.glob("bin/Release/*/coordination.dll"), None)
+    if tool is None:
+        sys.exit(f"error: {TOOL.relative_to(ROOT)} is not built in Release; omit --no-build")
+    *groups, (common_title, common) = read_help(tool).items()
+    yield f"# {COMMANDS['name']}"
+    yield ("This page is generated from `coordination COMMAND --help`. [The command-line tool](tool.md) has examples and the exit "
+           "codes. `serve` has [the options of a silo](options.md).")
+    yield f"## {common_title}"
+    yield format_rows(common)
+    for title, commands in groups:
+        yield f"## {title}"
+        for name, _ in commands:
+            if name != "serve":
+                yield from describe_command(tool, {meaning for _, meaning in common}, name)
+
+
+def write_commands(folder: Path) -> None:
+    (folder / "docs" / COMMANDS["href"]).write_text("\n\n".join(describe_commands()) + "\n", encoding="utf-8")
 
 
 def references_of(project: Path) -> Iterator[Path]:
@@ -119,7 +193,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("output", type=Path, help="a new folder for the site")
     parser.add_argument("--sources", required=True, metavar="URL", help="the address below which the repository's files are shown")
-    parser.add_argument("--no-build", action="store_true", help="use the libraries that are already built in Release")
+    parser.add_argument("--no-build", action="store_true", help="use the libraries and the tool that are built in Release")
     options = parser.parse_args()
     if not re.fullmatch(r"https?://[^\s()]+", options.sources):
         parser.error("--sources needs an address such as https://example.org/coordination/blob/main")
@@ -131,8 +205,9 @@ def main() -> None:
         copy_settings(work)
         copy_pages(work / "pages", options.sources)
         if not options.no_build:
-            for project in PROJECTS:
+            for project in [*PROJECTS, TOOL]:
                 dotnet("build", "-c", "Release", project)
+        write_commands(work / "pages")
         copy_assemblies(work / "assemblies")
         dotnet("tool", "restore")
         # The compiler has checked the XML comments. DocFX also warns about valid ones that override a part of <inheritdoc>.

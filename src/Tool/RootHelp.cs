@@ -20,7 +20,7 @@ internal static class RootHelp
         lines.Add("Options of all commands:");
         lines.AddRange(root.Options.Select(static option => $"  {Syntax(option),-28}{option.Description}"));
         lines.Add("");
-        lines.Add("'coordination COMMAND --help' lists the arguments and options of a command.");
+        lines.Add("'coordination COMMAND --help' lists the arguments, the options and the JSON output of a command.");
         foreach (string line in lines)
             Console.WriteLine(line);
     }

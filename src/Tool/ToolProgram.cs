@@ -44,9 +44,12 @@ internal static class ToolProgram
             RootHelp.Write(root);
             return ExitCode.Success;
         }
-        if (result.Action is HelpAction && MayBeData(result.CommandResult))
+        if (result.Action is HelpAction)
         {
             await result.InvokeAsync(s_invocation);
+            JsonHelp.Write(CommandPath(result.CommandResult));
+            if (!MayBeData(result.CommandResult))
+                return ExitCode.Success;
             Messages.Error("nothing was done. If the option for the help is data, or belongs to the program, put -- before it");
             return ExitCode.Usage;
         }

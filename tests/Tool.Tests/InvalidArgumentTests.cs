@@ -115,10 +115,10 @@ public sealed partial class InvalidArgumentTests
     [Fact]
     public async Task Empty_value_of_each_option_is_rejected()
     {
-        // Another test compares this page with the help. Each option is tried with the first command that has it.
-        string page = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs/reference/commands.md"));
-        var options = page.Split("\n### ").Skip(1).SelectMany(static section => OptionWithValue().Matches(section)
-            .Select(option => (Command: section.Split('\n')[0].Trim().Split(' '), Name: option.Groups[1].Value)));
+        // Each option is tried with the first command that has it.
+        var options = (await ToolHelp.ReadCommandsAsync()).SelectMany(static help => help.Options
+            .SelectMany(static row => OptionWithValue().Matches(row.Name))
+            .Select(option => (help.Command, Name: option.Groups[1].Value)));
         Assert.NotEmpty(options);
         foreach (var (command, name) in options.DistinctBy(static option => option.Name))
         {
@@ -192,6 +192,6 @@ public sealed partial class InvalidArgumentTests
         }
     }
 
-    [GeneratedRegex("^\\| `(?:-[a-z], )?(--[a-z-]+) <", RegexOptions.Multiline)]
+    [GeneratedRegex("^(?:-[a-z], )?(--[a-z-]+) <")]
     private static partial Regex OptionWithValue();
 }

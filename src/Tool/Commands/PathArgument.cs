@@ -18,7 +18,7 @@ internal static class PathArgument
         CustomParser = result => Parse(result, rootError),
     };
 
-    public static Argument<string> CreateOptional(string description = "the path of the znode; / if omitted")
+    public static Argument<string> CreateOptional(string description = "the path of the znode")
     {
         var argument = Create(description);
         argument.Arity = ArgumentArity.ZeroOrOne;

@@ -9,7 +9,7 @@ using static System.Text.Json.Serialization.JsonIgnoreCondition;
 namespace Coordination.Tool.Output;
 
 /// <summary>A result of <c>--output json</c>, or an item of its list. Each must be listed in <see cref="OutputJson"/>.</summary>
-/// <remarks>Scripts depend on the names and the order of the properties. docs/reference/cli.md documents them.</remarks>
+/// <remarks>Scripts depend on the names and the order of the properties. <see cref="JsonHelp"/> documents them.</remarks>
 internal abstract record JsonRecord;
 
 /// <summary>The data of a znode: text if it is UTF-8, and otherwise base64.</summary>

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Coordination.WebConsole.Tests.Manual;
 
 /// <summary>The site of the manual. Its tests are in this project because it has the browser.</summary>
@@ -60,15 +62,40 @@ public sealed class SiteTests(BuiltSite site) : IClassFixture<BuiltSite>
         Assert.StartsWith("<svg", await http.GetStringAsync(new Uri(page, "../pictures/throughput.svg")));
     }
 
+    [Fact]
+    public async Task Reference_has_every_option_of_every_command()
+    {
+        using var http = new HttpClient();
+        Assert.Contains("reference/commands.html", await http.GetStringAsync(new Uri(site.Url, "docs/toc.json")));
+        string page = await http.GetStringAsync(new Uri(site.Url, "docs/reference/commands.html"));
+        string[] sections = [.. page.Split("<h3 ").Skip(1).Select(static section => WebUtility.HtmlDecode(section))];
+        foreach (var help in await ToolHelp.ReadCommandsAsync())
+        {
+            string heading = $">{string.Join(' ', help.Command)}</h3>";
+            string section = Assert.Single(sections, each => each.Contains(heading, StringComparison.Ordinal));
+            Assert.Contains(help.Description, section);
+            Assert.Contains(help.Json, section);
+            foreach (var row in help.Arguments.Concat(help.Options))
+            {
+                Assert.Contains($"<code>{row.Name}</code>", section);
+                Assert.Contains(row.Meaning, section);
+            }
+        }
+    }
+
     [Theory]
     [InlineData("../src/Missing.cs", "broken link to ../src/Missing.cs")]
     [InlineData("../README.md#missing", "InvalidBookmark")]
     public async Task Broken_link_fails_the_build(string target, string error)
     {
-        // One small library keeps this build short.
+        // One small library keeps this build short. The page of the commands needs the tool, and links to two pages.
         using var clone = new TemporaryDirectory();
         await UserMachine.RunAsync(RepositoryRoot.Path, $"""
             cp -r --parents docs/site docs/pictures src/Client.DistributedLock '{clone.Path}'
+            mkdir '{clone.Path}/src/Tool' '{clone.Path}/docs/reference'
+            ln -s "$PWD/src/Tool/bin" '{clone.Path}/src/Tool/bin'
+            echo '# Tool' >'{clone.Path}/docs/reference/tool.md'
+            echo '# Options' >'{clone.Path}/docs/reference/options.md'
             echo '# Home' >'{clone.Path}/README.md'
             echo '[link]({target})' >'{clone.Path}/docs/README.md'
             """);

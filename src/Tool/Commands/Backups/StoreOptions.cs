@@ -13,7 +13,7 @@ internal sealed class StoreOptions(string folderDescription, string databaseDesc
 
     public static Option<string> CreateCluster(string name, string description) => new(name)
     {
-        Description = $"{description} (default {DefaultCluster})",
+        Description = description,
         HelpName = "NAME",
         DefaultValueFactory = static _ => DefaultCluster,
     };

@@ -25,7 +25,7 @@ internal static class ContendersCommand
 
     private static Command Create(string name, string description, RecipeKind[] kinds)
     {
-        var path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
+        var path = PathArgument.CreateOptional("where to search, with everything below");
         var command = new Command(name, description) { path, ConnectionListOption.AdminPort };
         CommandScope.SetAction(command, scope => RunAsync(scope, scope.Arguments.GetValue(path)!, kinds));
         return command;

@@ -15,7 +15,7 @@ internal static class TopCommand
 
     public static Command Create()
     {
-        var path = PathArgument.CreateOptional("count only the requests at and below this path; / if omitted");
+        var path = PathArgument.CreateOptional("count only the requests at and below this path");
         var by = new Option<string>("--by") { Description = "the order", DefaultValueFactory = static _ => "requests" };
         by.AcceptOnlyFromAmong("requests", "bytes", "watches", "errors");
         var limit = NumberOption.Create("--limit", "N", "how many clients and paths to show", 1, 10, TopQuery.MaxLimit);

@@ -11,7 +11,7 @@ internal sealed class HistoryCommand
 {
     private const int DefaultLimit = 100;
 
-    private readonly Argument<string> _path = PathArgument.CreateOptional("the znode, which need not exist any more; / if omitted");
+    private readonly Argument<string> _path = PathArgument.CreateOptional("the znode, which need not exist any more");
     private readonly Option<Moment?> _since = MomentOption.Create("--since", "only changes since then, such as 10m or 14:05");
     private readonly Option<Moment?> _until = MomentOption.Create("--until", "only changes up to then", isEnd: true);
     private readonly Option<ZnodeChangeKind[]> _kinds = new("--change")
@@ -23,7 +23,8 @@ internal sealed class HistoryCommand
 
     private readonly Option<string?> _client = new("--client")
     {
-        Description = "only changes by the client with this address or session, or with this text in its name or identity",
+        Description = "only changes by the client with this address, network or session, or with this text in its name or "
+            + "identity; * is any text",
         HelpName = "TEXT",
         CustomParser = ParseClient,
     };

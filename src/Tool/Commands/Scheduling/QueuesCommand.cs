@@ -9,7 +9,7 @@ namespace Coordination.Tool.Commands.Scheduling;
 /// <summary><c>queues</c>: the figures and the problems of each queue.</summary>
 internal sealed class QueuesCommand
 {
-    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
+    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search, with everything below");
     private readonly Option<bool> _check = new("--check")
     {
         Description = "show only queues with problems, and return the exit code 4 if there are any",

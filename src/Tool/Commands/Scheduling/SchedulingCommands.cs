@@ -46,7 +46,7 @@ internal static class SchedulingCommands
         (Option<bool> Option, Func<TStatus, bool> IsProblem)? check = null)
         where TJson : JsonRecord
     {
-        var path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
+        var path = PathArgument.CreateOptional("where to search, with everything below");
         var command = new Command(name, description) { path };
         if (check is { Option: var option })
             command.Options.Add(option);

@@ -9,7 +9,7 @@ namespace Coordination.Tool.Commands.Data.Searching;
 /// <summary><c>find</c>: the paths of the znodes that meet conditions.</summary>
 internal sealed class FindCommand
 {
-    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search; / if omitted");
+    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search");
 
     // The find of Unix has -name.
     private readonly Option<string?> _name = new("--name", "-n", "-name")

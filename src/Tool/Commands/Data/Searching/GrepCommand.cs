@@ -10,7 +10,7 @@ namespace Coordination.Tool.Commands.Data.Searching;
 internal sealed class GrepCommand
 {
     private readonly Argument<string> _pattern = new("PATTERN") { Description = "a regular expression" };
-    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search; / if omitted");
+    private readonly Argument<string> _path = PathArgument.CreateOptional("where to search");
     private readonly Option<bool> _isFixed = new("--fixed-strings", "-F") { Description = "PATTERN is plain text" };
     private readonly Option<bool> _ignoresCase = new("--ignore-case", "-i") { Description = "ignore the difference between upper and lower case" };
     private readonly Option<bool> _isPathOnly = new("--paths-only", "-l") { Description = "print only the paths of the znodes" };
