@@ -4,7 +4,7 @@
 #
 #   docker compose -f docker-compose.ensemble.yml up --build -d --wait    # the console is at http://localhost:8080/
 #
-# docs/operate/compose.md has the console's login, the variables, and the other commands.
+# docs/operate/deployment.md#docker-compose has the console's login, the variables, and the other commands.
 name: coordination-ensemble
 
 x-silo: &silo

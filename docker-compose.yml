@@ -5,7 +5,7 @@
 #   docker compose up --build -d --wait                   # the console is at http://localhost:8080/
 #   docker compose up -d --no-recreate --scale extra=2    # five silos
 #
-# docs/operate/compose.md has the console's login, the variables, and the other commands.
+# docs/operate/deployment.md#docker-compose has the console's login, the variables, and the other commands.
 name: coordination
 
 x-silo: &silo

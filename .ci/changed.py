@@ -25,7 +25,7 @@ LOCKS = "Client.Faults Client.Providers.GrainLock Client.Scheduling Tool.Coordin
 # client. A path without a rule chooses all tests in all modes. That includes the storage, the server, the grains and the hosting.
 RULES = {
     r"docs/|bench/|\.github/|\.devcontainer/|tests/Shipped/|LICENSE$": ALWAYS,
-    r"docs/develop/providers\.md": "Client.Providers",
+    r"docs/develop/orleans\.md": "Client.Providers",
     r"docs/reference/options\.md": "ZooKeeperFrontend.Options Tool.Serve",
     r"deploy/|docker/|docker-compose|Dockerfile$|\.dockerignore$": "Deployment Cluster.Gateways ZooKeeperFrontend.Options",
     r"samples/": "Deployment Client.Scheduling WebConsole.Browser.HistoryFilter",

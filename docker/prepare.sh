@@ -29,13 +29,13 @@ prepare_database() {
   if [ -z "$password" ]; then
     [ ! -s /secrets/database ] || return 0
     are_empty /database || fail "the database has data, but its password is not stored. Start once with COORDINATION_PASSWORD" \
-      "set to that password. If it is lost, see the section Passwords of docs/operate/compose.md"
+      "set to that password. If it is lost, see docs/operate/deployment.md#passwords"
     password=$(openssl rand -hex 24)
   elif [ "$(printf %s "$password" | tr -d '\r\n')" != "$password" ]; then
     fail "COORDINATION_PASSWORD contains a line break"
   elif [ -s /secrets/database ] && [ "$password" != "$(cat /secrets/database)" ] && ! are_empty /database; then
     echo "coordination: COORDINATION_PASSWORD replaces the stored password. It does not change the one in PostgreSQL:" \
-      "see docs/operate/compose.md" >&2
+      "see docs/operate/deployment.md#docker-compose" >&2
     # A mistyped variable must not destroy the only copy of a generated password.
     [ -e /secrets/database.first ] || store database.first "$(cat /secrets/database)"
   fi

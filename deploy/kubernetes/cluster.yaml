@@ -1,4 +1,4 @@
-# Three silos that share a PostgreSQL database: see docs/operate/deployment.md. The secret coordination-database has its connection string.
+# Three silos that share a PostgreSQL database: see docs/operate/kubernetes.md. The secret coordination-database has its connection string.
 apiVersion: v1
 kind: Service
 metadata:

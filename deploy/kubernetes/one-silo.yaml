@@ -1,4 +1,4 @@
-# One silo with its data on a volume: see docs/operate/deployment.md.
+# One silo with its data on a volume: see docs/operate/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

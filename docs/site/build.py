@@ -15,7 +15,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-PATTERNS = ("*.md", "docs/**/*.md", "src/README.md", "src/*/README.md", "bench/README.md")
+PATTERNS = ("*.md", "docs/**/*.md", "src/README.md", "src/*/README.md", "samples/*/README.md", "bench/README.md")
 PAGES = sorted(page for pattern in PATTERNS for page in ROOT.glob(pattern))
 # Client.Quartz4 compiles the sources of Client.Quartz again, and DocFX needs unique names.
 PROJECTS = sorted(

@@ -33,7 +33,7 @@ internal sealed class AclCheck
     private static string? FindProblem(Identity identity) => identity.Scheme switch
     {
         AuthenticationScheme.Sasl when identity.Id.AsSpan().IndexOfAny('@', '/') >= 0 =>
-            "it names Kerberos principals. Silos need the server's keytab and its rules for ids: see docs/operate/kerberos.md",
+            "it names Kerberos principals. Silos need the server's keytab and its rules for ids: see docs/operate/security.md",
         AuthenticationScheme.Digest when identity.Id[(identity.Id.LastIndexOf(':') + 1)..].Length is not (Sha1Length or MaskedLength) =>
             "its hashes are not SHA-1: set --digest-algorithm as in DigestAuthenticationProvider.digestAlg",
         AuthenticationScheme.World or AuthenticationScheme.Ip or AuthenticationScheme.Sasl or AuthenticationScheme.Digest
