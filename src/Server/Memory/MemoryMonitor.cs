@@ -128,7 +128,9 @@ internal sealed partial class MemoryMonitor(
     [LoggerMessage(Level = LogLevel.Warning, Message = "Memory use of {Used} MB is above the soft limit of {Limit} MB")]
     private partial void LogSoftLimit(long used, long limit);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Memory use of {Used} MB is above the hard limit of {Limit} MB; rejecting creates and growing sets")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Memory use of {Used} MB is above the hard limit of {Limit} MB; rejecting creates and growing sets")]
     private partial void LogHardLimit(long used, long limit);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Memory use fell to {Used} MB; accepting creates and growing sets again")]
