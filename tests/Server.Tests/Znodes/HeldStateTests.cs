@@ -81,7 +81,7 @@ public sealed class HeldStateTests : IAsyncLifetime
         for (int i = 0; i < 3; i++)
         {
             var read = await Grain.GetAsync();
-            Assert.Equal("0"u8, read.Data);
+            Assert.Equal(Writes.Utf8("0"), read.Data);
             read.Data![0] = 0;
         }
         await ExpectStateOfTreeAsync();
@@ -122,7 +122,7 @@ public sealed class HeldStateTests : IAsyncLifetime
     }
 
     private async Task WriteAsync(WriteOperation operation) =>
-        Assert.Equal(ErrorCode.Ok, (await _silo.Writer.WriteAsync(default, operation)).Error);
+        Assert.Equal(ErrorCode.Ok, (await _silo.Writer.WriteAsync(Caller.Service, operation)).Error);
 
     private async Task ExpectStateOfTreeAsync()
     {
