@@ -23,7 +23,8 @@ internal sealed partial class ScheduledBackups(
 
     private readonly SemaphoreSlim _written = new(0, 1);
     private volatile Progress _progress = new(null, null);
-    // Whether the service had no data at the last check. A backup from an earlier version, or with other options, is then empty.
+    // Whether this silo has led an empty service at the last check. A backup from an earlier version, or with other options, is
+    // then empty.
     private bool _wasEmpty;
     // Whether the deletion of old backups is open. It is retried, so that its failure stays a finding.
     private bool _needsTrim;
@@ -70,6 +71,8 @@ internal sealed partial class ScheduledBackups(
                 {
                     if (cluster.IsLeader)
                         pause = Min(pause, await WriteIfDueAsync(task, cancellationToken));
+                    else
+                        _wasEmpty = false;
                     task.Succeeded();
                     retryDelay = TimeSpan.Zero;
                 }

@@ -50,8 +50,11 @@ public sealed class OperationTests(ITestOutputHelper output)
         using var backups = new TemporaryDirectory();
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Arguments = _ => ["--backup-dir", backups.Path, "--backup-changes", "1s"] });
-        await ensemble.OperateAsync(0, 0, "transfer", "1");
         var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
+        // Having led the empty service must not make this server write a further backup when it leads again.
+        await ensemble.OperateAsync(0, 0, "transfer", "3");
+        await other.ExpectOutputAsync("Writing no backup until a client has written");
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
         await copied.KillAsync();
         using var copy = new TemporaryDirectory();
         DataFiles.Copy(copied.DataDirectory, copy.Path);
@@ -74,6 +77,7 @@ public sealed class OperationTests(ITestOutputHelper output)
         await ensemble.CreateAsync(2, "/after-the-repair");
         await Wait.UntilAsync(() => IsSaved("/after-the-repair"));
         Assert.Single(FindBackups("*.changes").Except(saved));
+        Assert.Single(FindBackups("*.backup"));
 
         string[] FindBackups(string pattern) => Directory.GetFiles(backups.Path, pattern);
 
