@@ -35,7 +35,7 @@ public sealed class ControlMessageTests
     [Fact]
     public void Commands_keep_their_numbers()
     {
-        Assert.Equal("0 Read, 1 BeginDrain, 2 EndDrain, 3 Reject, 4 Disconnect", NumbersOf(typeof(BalanceCommand)));
+        Assert.Equal("0 Read, 1 BeginDrain, 2 EndDrain, 3 Reject, 4 Disconnect, 5 Advise", NumbersOf(typeof(BalanceCommand)));
         Assert.Equal("1 Status, 2 Probe, 3 AddMissing, 4 TakeOver", NumbersOf(typeof(FollowerCommand)));
         Assert.Equal("0 Status, 1 Add, 2 Remove, 3 Replace, 4 Transfer", NumbersOf(typeof(OperatorCommand)));
     }
