@@ -12,6 +12,7 @@ internal sealed class ApplicationStop : IDisposable
     // The end of the shutdown timeout is for cancelled work to return, and for the other services to stop.
     private static readonly TimeSpan _maxReserve = TimeSpan.FromSeconds(5);
 
+    // For services without a host.
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _cancelled = new();
     private readonly CancellationTokenRegistration _registration;
@@ -21,11 +22,14 @@ internal sealed class ApplicationStop : IDisposable
     public ApplicationStop(IServiceProvider services)
     {
         _drainTimeout = services.GetService<IOptions<CoordinationHostOptions>>()?.Value.DrainTimeout ?? DefaultTimeout(services);
-        _registration = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(Begin) ?? default;
+        Stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? _stopping.Token;
+        _registration = Stopping.Register(Begin);
     }
 
     /// <summary>No new work starts.</summary>
-    internal CancellationToken Stopping => _stopping.Token;
+    /// <remarks>It is the application's own token, and not a linked one. Work that observes that token can end before a linked one
+    /// is cancelled, and its cancellation would then count as a failure.</remarks>
+    internal CancellationToken Stopping { get; }
 
     /// <summary>Running work must end.</summary>
     internal CancellationToken Cancelled => _cancelled.Token;

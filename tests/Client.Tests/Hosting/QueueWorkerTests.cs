@@ -83,6 +83,31 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
+    public async Task Work_that_observes_the_stop_first_uses_no_attempt()
+    {
+        using var host = await StartAsync(static _ => { });
+        await Queue(host).PutAsync(new(1));
+        var call = await NextAsync();
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        using var taken = new ManualResetEventSlim();
+        // The last callback runs first, and delays all others.
+        lifetime.ApplicationStopping.Register(() =>
+        {
+            call.End.SetCanceled();
+            taken.Wait(Wait.Timeout);
+        });
+
+        var stopping = Task.Run(lifetime.StopApplication);
+
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var item = await new DistributedQueue(client, $"{_path}/queue", $"{_path}/claims", new() { MaxAttempts = 2 }).TakeAsync();
+        taken.Set();
+        await stopping;
+        await host.StopAsync();
+        Assert.Equal((call.Item.Id, 1), (item.Id, item.Attempt));
+    }
+
+    [Fact]
     public async Task Lost_claim_cancels_during_a_stop()
     {
         using var host = await StartAsync(static services =>

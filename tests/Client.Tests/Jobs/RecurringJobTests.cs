@@ -72,8 +72,10 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         Assert.Contains(path, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Tick_that_fails_while_other_services_stop_is_passed_on()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Tick_that_fails_while_other_services_stop_is_passed_on(bool failsBeforeOtherCallbacks)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         string path = NewPath();
@@ -85,9 +87,18 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         using var host = builder.Build();
         await host.StartAsync();
         await Wait.UntilAsync(() => !_ticks.IsEmpty);
-        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        using var passedOn = new ManualResetEventSlim(!failsBeforeOtherCallbacks);
+        // The last callback runs first.
+        lifetime.ApplicationStopping.Register(() => passedOn.Wait(Wait.Timeout));
+        var stopping = Task.Run(lifetime.StopApplication);
+        await Wait.UntilAsync(() => lifetime.ApplicationStopping.IsCancellationRequested);
+        if (!failsBeforeOtherCallbacks)
+            await stopping;
         dependency.SetException(new InvalidOperationException("the service has stopped"));
         await Wait.UntilAsync(async () => await client.ExistsAsync(_ticks.First().Path) is null);
+        passedOn.Set();
+        await stopping;
         await host.StopAsync();
         var state = JobState.TryParse((await client.GetDataAsync(path)).Data.Span)!;
         Assert.Null(state.Last);
