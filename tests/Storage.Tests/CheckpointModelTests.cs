@@ -21,6 +21,15 @@ public abstract class CheckpointModelTests
         var model = new SortedDictionary<string, ZnodeRow>(StringComparer.Ordinal);
         var content = new CheckpointContent();
         var checkpoint = await store.OpenCheckpointAsync();
+        // A checkpoint without these znodes counts as damaged.
+        foreach (string path in (string[])["/", "/zookeeper"])
+        {
+            var change = Changes.Put(path);
+            var first = Changes.Delta(state, change);
+            Assert.True(await checkpoint.AdvanceAsync(first, default));
+            state = first.Target;
+            model[path] = ZnodeRow.Of(change);
+        }
         for (int step = 0; step < 150; step++)
         {
             var delta = RandomDelta(random, state, model, content);
