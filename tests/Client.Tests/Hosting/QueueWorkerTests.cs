@@ -100,7 +100,8 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
         var stopping = Task.Run(lifetime.StopApplication);
 
         await using var client = await ConnectAsync(ServerKind.Silo);
-        var item = await new DistributedQueue(client, $"{_path}/queue", $"{_path}/claims", new() { MaxAttempts = 2 }).TakeAsync();
+        var queue = new DistributedQueue(client, $"{_path}/queue", $"{_path}/claims", new() { MaxAttempts = 2 });
+        var item = await Wait.ForAsync(queue.TakeAsync());
         taken.Set();
         await stopping;
         await host.StopAsync();
