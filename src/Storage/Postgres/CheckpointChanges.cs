@@ -42,11 +42,18 @@ internal static class CheckpointChanges
         if (delta.Sessions.Count + delta.Answers.Count + delta.Counters.Count == 0)
             return;
         await using var batch = new NpgsqlBatch(connection);
+        List<long> closed = [];
         foreach (var (id, session) in delta.Sessions)
         {
-            batch.BatchCommands.Add(CommandFor(id, session));
             if (session is null)
-                batch.BatchCommands.Add(CommandFor(id, (byte[]?)null));
+                closed.Add(id);
+            else
+                batch.BatchCommands.Add(CommandFor(id, session));
+        }
+        if (closed.Count > 0)
+        {
+            batch.BatchCommands.Add(DeleteAll("session", closed));
+            batch.BatchCommands.Add(DeleteAll("session_answers", closed));
         }
         foreach (var (id, answers) in delta.Answers)
             batch.BatchCommands.Add(CommandFor(id, answers));
@@ -90,10 +97,11 @@ internal static class CheckpointChanges
             throw new LogCorruptException($"{changes.Length - written} znodes cannot be updated: their rows are missing");
     }
 
-    private static NpgsqlBatchCommand CommandFor(long id, SessionRecord? session)
+    private static NpgsqlBatchCommand DeleteAll(string table, List<long> ids) =>
+        Command($"DELETE FROM {table} WHERE id = ANY($1)", new NpgsqlParameter<long[]> { TypedValue = [.. ids] });
+
+    private static NpgsqlBatchCommand CommandFor(long id, SessionRecord session)
     {
-        if (session is null)
-            return Command("DELETE FROM session WHERE id = $1", PostgresValues.Number(id));
         NpgsqlParameter[] parameters =
         [
             PostgresValues.Number(id),
