@@ -12,6 +12,8 @@ using Orleans;
 using Orleans.Hosting;
 using Orleans.Runtime;
 using Orleans.Runtime.Placement;
+using Orleans.Serialization;
+using Orleans.Serialization.Invocation;
 
 namespace Coordination.ZooKeeperFrontend.Tests;
 
@@ -61,11 +63,14 @@ public sealed class LogGrainPlacementTests
                 && _calls.Any(call => call.Grain == "log" && Contains(call.Reply, $"{prefix}0000"));
         });
 
+        byte[] rows = [1];
+        Assert.Same(rows, writer.Orleans.GetRequiredService<DeepCopier>().Copy(Response.FromResult(rows))!.Result);
+
         await Assert.ThrowsAsync<InvalidOperationException>(() => writer.Orleans.GetRequiredService<IGrainFactory>()
             .GetGrain<IWriteSequencerGrain>(SiloAddress.New(IPAddress.Loopback, 1, 1).ToParsableString()).KeepAliveAsync());
 
         bool Contains(byte[]? message, string text) =>
-            sealer.Open(message, out _).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0;
+            sealer.OpenInPlace(message?.ToArray(), out _)?.Span.IndexOf(Encoding.UTF8.GetBytes(text)) >= 0;
     }
 
     private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort, int clientPort)
@@ -93,9 +98,12 @@ public sealed class LogGrainPlacementTests
     {
         public async Task Invoke(IIncomingGrainCallContext context)
         {
+            // Receivers decrypt the arrays in place.
+            object? argument = context.Request.GetArgumentCount() == 1 ? context.Request.GetArgument(0) : null;
+            byte[]? message = (argument as byte[])?.ToArray();
             await context.Invoke();
-            if (context.Request.GetArgumentCount() == 1 && context.Request.GetArgument(0) is byte[] message)
-                calls.Enqueue(new Call(context.TargetId.Type.ToString()!, message, context.Result as byte[]));
+            if (message is not null)
+                calls.Enqueue(new Call(context.TargetId.Type.ToString()!, message, (context.Result as byte[])?.ToArray()));
         }
     }
 

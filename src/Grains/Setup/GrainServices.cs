@@ -7,6 +7,7 @@ using Coordination.Grains.Znodes;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Hosting;
+using Orleans.Serialization.Cloning;
 using Orleans.Storage;
 
 namespace Coordination.Grains.Setup;
@@ -18,6 +19,9 @@ internal static class GrainServices
     {
         ClientNameCheck.Install(services);
         services.AddPlacementDirector<NamedSiloPlacement, NamedSiloDirector>();
+        // Orleans would copy each reply with rows twice before it serializes that, and no attribute exempts a result. This applies
+        // to arrays that are results or elements of collections, so a grain must not keep or change those. Fields are still copied.
+        services.AddSingleton<IDeepCopier<byte[]>, ShallowCopier<byte[]>>();
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()

@@ -17,14 +17,14 @@ internal sealed record ForwardMessage(Guid Silo, long FirstNumber, WriteSettings
     private const int HeaderLength = 16 + sizeof(long) + (2 * sizeof(bool));
 
     /// <exception cref="MalformedRecordException">The message is malformed.</exception>
-    public static ForwardMessage Decode(byte[] encoded)
+    public static ForwardMessage Decode(ReadOnlyMemory<byte> encoded)
     {
-        var body = new JuteReader(encoded);
+        var body = new JuteReader(encoded.Span);
         var message = new ForwardMessage(new Guid(body.Take(16)), body.ReadLong(), new(body.ReadBool(), body.ReadBool()), []);
         while (body.Remaining > 0)
         {
             int length = body.ReadBuffer(out _).Length;
-            message.Requests.Add(encoded.AsMemory(body.Position - length, length));
+            message.Requests.Add(encoded.Slice(body.Position - length, length));
         }
         return message;
     }

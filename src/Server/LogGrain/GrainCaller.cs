@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Server.LogGrain;
 
 /// <summary>Delivers a message to the <see cref="LogGrainEndpoint"/> or the <see cref="SequencerEndpoint"/> of a silo.</summary>
@@ -14,17 +16,18 @@ internal sealed class GrainCaller(GrainCall call, MessageSealer sealer, TimeProv
     /// <summary>Why the last failed call has failed.</summary>
     public string LastFailure => _lastFailure;
 
+    /// <param name="subject">The start of the content: the term of requests, or the silo that a poll is for.</param>
     /// <returns>The default value if the call has failed, or its reply is not authentic.</returns>
     public async Task<(GrainReply? Reply, Guid Sender)> CallAsync(
-        MessageKind kind, byte[] content, CancellationToken cancellationToken)
+        MessageKind kind, Guid subject, byte[] rest, CancellationToken cancellationToken)
     {
         try
         {
-            byte[] message = sealer.Seal(kind, content, out var sent);
+            byte[] message = Seal(kind, subject, rest, out var sent);
             byte[]? response = await call(message).WaitAsync(_callTimeout, time, cancellationToken);
             if (response is null)
                 return Fail("the grain's silo has --forward-writes false, or the key of another database");
-            if (sealer.Open(response, out var id) is not { } opened)
+            if (sealer.OpenInPlace(response, out var id) is not { } opened)
                 return Fail("its reply is not authentic");
             var reply = id.Kind == MessageKind.Reply ? GrainReply.Decode(opened) : null;
             return reply is not null && reply.Call == sent ? (reply, id.Sender) : Fail("its reply belongs to another call");
@@ -38,6 +41,14 @@ internal sealed class GrainCaller(GrainCall call, MessageSealer sealer, TimeProv
             // Whatever the cause is, the silo then takes turns with the others.
             return Fail($"{e.GetType().Name}: {LogText.Of(e.Message)}");
         }
+    }
+
+    private byte[] Seal(MessageKind kind, Guid subject, byte[] rest, out MessageId id)
+    {
+        using var content = new JuteBuffer(MessageSealer.SubjectLength + rest.Length);
+        subject.TryWriteBytes(content.Append(MessageSealer.SubjectLength));
+        rest.CopyTo(content.Append(rest.Length));
+        return sealer.Seal(kind, content.WrittenSpan, out id);
     }
 
     private (GrainReply? Reply, Guid Sender) Fail(string cause)

@@ -26,9 +26,9 @@ internal sealed record GrainReply(MessageId Call, ReplyKind Kind, IReadOnlyList<
     public bool IsAccepted => Kind != ReplyKind.Refused;
 
     /// <exception cref="MalformedRecordException">The content is malformed.</exception>
-    public static GrainReply Decode(byte[] content)
+    public static GrainReply Decode(ReadOnlyMemory<byte> content)
     {
-        var body = new JuteReader(content);
+        var body = new JuteReader(content.Span);
         var call = new MessageId((MessageKind)body.ReadByte(), new Guid(body.Take(16)), body.ReadLong());
         var kind = (ReplyKind)body.ReadByte();
         if (kind > ReplyKind.Early)
@@ -39,7 +39,7 @@ internal sealed record GrainReply(MessageId Call, ReplyKind Kind, IReadOnlyList<
             (long position, long firstZxid, long lastZxid) = (body.ReadLong(), body.ReadLong(), body.ReadLong());
             var checksum = BinaryPrimitives.ReadUInt128BigEndian(body.Take(LogChecksum.Size));
             int length = body.ReadBuffer(out _).Length;
-            rows.Add(new LogRow(position, firstZxid, lastZxid, content.AsMemory(body.Position - length, length), checksum));
+            rows.Add(new LogRow(position, firstZxid, lastZxid, content.Slice(body.Position - length, length), checksum));
         }
         return new GrainReply(call, kind, rows);
     }

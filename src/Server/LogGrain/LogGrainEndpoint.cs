@@ -7,8 +7,6 @@ namespace Coordination.Server.LogGrain;
 /// also sends its requests here while it knows no sequencer grain of this silo, and they reach the same inbox.</remarks>
 internal sealed class LogGrainEndpoint(MessageSealer sealer, SequencerEndpoint sequencer, TimeProvider time)
 {
-    private const int IdLength = 16;
-
     private int _activations;
     private volatile bool _isLeaving;
 
@@ -30,7 +28,7 @@ internal sealed class LogGrainEndpoint(MessageSealer sealer, SequencerEndpoint s
     /// <exception cref="MalformedRecordException">A silo has sent malformed requests.</exception>
     public async Task<byte[]?> AnswerAsync(byte[]? message)
     {
-        if (sealer.Open(message, out var call) is not { Length: >= IdLength } content)
+        if (sealer.OpenInPlace(message, out var call) is not { Length: >= MessageSealer.SubjectLength } content)
             return null;
         return call.Kind switch
         {
@@ -42,11 +40,11 @@ internal sealed class LogGrainEndpoint(MessageSealer sealer, SequencerEndpoint s
 
     // The content is the incarnation of the silo that the poll is for, so that a recorded poll is worthless at any other silo. A
     // caller that does not know the incarnation yet learns it from the reply. A flag for early rows can follow.
-    private async Task<byte[]?> AnswerPollAsync(MessageId call, byte[] content)
+    private async Task<byte[]?> AnswerPollAsync(MessageId call, ReadOnlyMemory<byte> content)
     {
-        if (new Guid(content.AsSpan(0, IdLength)) != sealer.Silo)
+        if (new Guid(content.Span[..MessageSealer.SubjectLength]) != sealer.Silo)
             return new GrainReply(call, ReplyKind.Refused, []).Seal(sealer);
-        bool acceptsEarlyRows = content.AsSpan(IdLength) is [RowPoller.EarlyRowsFlag, ..];
+        bool acceptsEarlyRows = content.Span[MessageSealer.SubjectLength..] is [RowPoller.EarlyRowsFlag, ..];
         return await Feeds.PollAsync(call, acceptsEarlyRows) is { } reply ? reply.Seal(sealer) : null;
     }
 }

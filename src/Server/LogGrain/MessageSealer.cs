@@ -29,6 +29,9 @@ internal readonly record struct MessageId(MessageKind Kind, Guid Sender, long Nu
 /// <param name="silo">The incarnation of this silo.</param>
 internal sealed class MessageSealer(ReadOnlyMemory<byte> secret, Guid silo)
 {
+    /// <summary>The content of each call begins with an id of this length.</summary>
+    public const int SubjectLength = 16;
+
     private const int KeyIdLength = 1 + 16;
     private const int HeaderLength = KeyIdLength + sizeof(long);
     private const int NonceLength = 12;
@@ -55,8 +58,9 @@ internal sealed class MessageSealer(ReadOnlyMemory<byte> secret, Guid silo)
         return message;
     }
 
+    /// <summary>Decrypts a message within its array, which can have megabytes. So each array can be opened only once.</summary>
     /// <returns>The content; null unless a silo with the same secret has sealed exactly these bytes.</returns>
-    public byte[]? Open(byte[]? message, out MessageId id)
+    public ReadOnlyMemory<byte>? OpenInPlace(byte[]? message, out MessageId id)
     {
         id = default;
         if (message is not { Length: >= HeaderLength + TagLength })
@@ -64,11 +68,12 @@ internal sealed class MessageSealer(ReadOnlyMemory<byte> secret, Guid silo)
         id = new MessageId(
             (MessageKind)message[0], new Guid(message.AsSpan(1, 16)),
             BinaryPrimitives.ReadInt64BigEndian(message.AsSpan(KeyIdLength)));
-        byte[] key = FindKey(id, message), content = GC.AllocateUninitializedArray<byte>(message.Length - HeaderLength - TagLength);
+        byte[] key = FindKey(id, message);
+        var content = message.AsMemory(HeaderLength..^TagLength);
         try
         {
             using var cipher = new AesGcm(key, TagLength);
-            cipher.Decrypt(NonceOf(message), message.AsSpan(HeaderLength, content.Length), message.AsSpan(^TagLength), content);
+            cipher.Decrypt(NonceOf(message), content.Span, message.AsSpan(^TagLength), content.Span);
         }
         catch (AuthenticationTagMismatchException)
         {

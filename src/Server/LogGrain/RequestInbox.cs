@@ -11,7 +11,7 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<Guid, Sender> _senders = [];
-    private List<byte[]> _ready = [];
+    private List<ReadOnlyMemory<byte>> _ready = [];
     private long _bytes;
     private int _readyRequests;
 
@@ -22,7 +22,7 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
 
     /// <param name="encoded">A <see cref="ForwardMessage"/>.</param>
     /// <exception cref="Protocol.MalformedRecordException">The message is malformed.</exception>
-    public void Add(byte[] encoded)
+    public void Add(ReadOnlyMemory<byte> encoded)
     {
         var message = ForwardMessage.Decode(encoded);
         lock (_lock)
@@ -49,7 +49,7 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
         wake();
     }
 
-    public IReadOnlyList<byte[]> Take()
+    public IReadOnlyList<ReadOnlyMemory<byte>> Take()
     {
         lock (_lock)
         {
@@ -68,6 +68,6 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
         public long Next { get; set; }
 
         /// <summary>The messages after a gap, with the number after their last request, by their first.</summary>
-        public PriorityQueue<(byte[] Encoded, long End), long> Early { get; } = new();
+        public PriorityQueue<(ReadOnlyMemory<byte> Encoded, long End), long> Early { get; } = new();
     }
 }

@@ -30,7 +30,7 @@ internal sealed class RequestSender(GrainCaller logGrain, SequencerFinder sequen
     private async Task SendAsync(GrainCaller caller, Guid term, byte[] requests)
     {
         // The timeout ends the wait.
-        var (reply, _) = await caller.CallAsync(MessageKind.Requests, [.. term.ToByteArray(), .. requests], CancellationToken.None);
+        var (reply, _) = await caller.CallAsync(MessageKind.Requests, term, requests, CancellationToken.None);
         if (reply is { IsAccepted: true })
         {
             Volatile.Write(ref _acceptedAt, time.GetTimestamp());

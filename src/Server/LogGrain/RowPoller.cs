@@ -94,8 +94,8 @@ internal sealed partial class RowPoller(
             acceptsEarlyRows = _earlyRowsPausedAt is not { } paused || time.GetElapsedTime(paused) >= _earlyRowsPause;
         }
         acceptsEarlyRows &= commits.IsFasterThanWriter;
-        byte[] content = acceptsEarlyRows ? [.. asked.ToByteArray(), EarlyRowsFlag] : asked.ToByteArray();
-        var (reply, sender) = await caller.CallAsync(MessageKind.Poll, content, cancellationToken);
+        byte[] flags = acceptsEarlyRows ? [EarlyRowsFlag] : [];
+        var (reply, sender) = await caller.CallAsync(MessageKind.Poll, asked, flags, cancellationToken);
         lock (_lock)
         {
             // A poll of a dead silo can fail long after another one has answered.

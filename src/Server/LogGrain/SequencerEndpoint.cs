@@ -8,8 +8,6 @@ namespace Coordination.Server.LogGrain;
 /// <remarks>No call waits for the validation or for the database.</remarks>
 internal sealed class SequencerEndpoint(MessageSealer sealer, TermRules rules)
 {
-    private const int IdLength = 16;
-
     private volatile RequestInbox? _inbox;
 
     /// <summary>The requests of the term that this silo writes; null if there is none.</summary>
@@ -32,20 +30,21 @@ internal sealed class SequencerEndpoint(MessageSealer sealer, TermRules rules)
     /// <exception cref="MalformedRecordException">A silo has sent malformed requests.</exception>
     public byte[]? Answer(byte[]? message)
     {
-        if (sealer.Open(message, out var call) is not { Length: >= IdLength } content || call.Kind != MessageKind.Requests)
+        if (sealer.OpenInPlace(message, out var call) is not { Length: >= MessageSealer.SubjectLength } content)
             return null;
-        return Accept(call, content);
+        return call.Kind == MessageKind.Requests ? Accept(call, content) : null;
     }
 
     /// <summary>Like <see cref="Answer"/>, for a message that the log grain has opened.</summary>
     /// <param name="content">The id of a term, and a <see cref="Forwarding.ForwardMessage"/> unless the call is a probe.</param>
-    public byte[] Accept(MessageId call, byte[] content)
+    public byte[] Accept(MessageId call, ReadOnlyMemory<byte> content)
     {
-        var term = new Guid(content.AsSpan(0, IdLength));
+        var term = new Guid(content.Span[..MessageSealer.SubjectLength]);
+        var requests = content[MessageSealer.SubjectLength..];
         if (_inbox is not { } inbox || !rules.IsValidIn(term, inbox.Term))
             return new GrainReply(call, ReplyKind.Refused, []).Seal(sealer);
-        if (content.Length > IdLength)
-            inbox.Add(content[IdLength..]);
+        if (!requests.IsEmpty)
+            inbox.Add(requests);
         return new GrainReply(call, ReplyKind.Accepted, []).Seal(sealer);
     }
 }

@@ -46,7 +46,7 @@ internal sealed class SequencerFinder(SequencerSearch search, MessageSealer seal
             return null;
         var caller = new GrainCaller(call, sealer, time);
         // The timeout ends the wait.
-        var (reply, _) = await caller.CallAsync(MessageKind.Requests, term.ToByteArray(), CancellationToken.None);
+        var (reply, _) = await caller.CallAsync(MessageKind.Requests, term, [], CancellationToken.None);
         return reply is { IsAccepted: true } ? caller : null;
     }
 }

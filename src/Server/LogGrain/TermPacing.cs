@@ -39,7 +39,7 @@ internal sealed class TermPacing(RequestInbox inbox, TimeProvider time)
         _wait = bytes < MaxBytes ? _pacing.FindWaitAcrossSilos(append) : TimeSpan.Zero;
     }
 
-    public IReadOnlyList<byte[]> TakeIfDue()
+    public IReadOnlyList<ReadOnlyMemory<byte>> TakeIfDue()
     {
         if (Left is { } left)
         {

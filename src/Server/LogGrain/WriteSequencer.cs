@@ -40,7 +40,7 @@ internal sealed class WriteSequencer : IDisposable
     /// <summary>Validates the requests that are due, and hands their rows over. All earlier rows must be applied.</summary>
     public void Order()
     {
-        foreach (byte[] message in _pacing.TakeIfDue())
+        foreach (var message in _pacing.TakeIfDue())
             _validation.Receive(message);
         _validation.Advance(_replica.Tail, _pipeline.HasRoomToGrow && _pipeline.HasRoomOnDisk);
         _validation.AppendHashedRows();

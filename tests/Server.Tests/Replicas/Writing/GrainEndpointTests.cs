@@ -95,7 +95,7 @@ public sealed class GrainEndpointTests
     public async Task Recorded_poll_keeps_no_silo_alive()
     {
         byte[] first = Poll(_silo, _host.Silo), second = Poll(_silo, _host.Silo);
-        var polls = Task.WhenAll(_endpoint.AnswerAsync(second), _endpoint.AnswerAsync(first));
+        var polls = Task.WhenAll(_endpoint.AnswerAsync([.. second]), _endpoint.AnswerAsync([.. first]));
         Assert.True(_endpoint.Feeds.IsHeard(_silo.Silo));
         _time.Advance(TimeSpan.FromSeconds(6));
         Assert.All(await Wait.ForAsync(polls), response => Assert.True(Open(response).IsAccepted));
@@ -229,7 +229,7 @@ public sealed class GrainEndpointTests
         MessageKind.Requests, [.. term.ToByteArray(), .. new ForwardMessage(sealer.Silo, number, default, [new byte[1]]).Encode()],
         out _);
 
-    private GrainReply Open(byte[]? response) => GrainReply.Decode(_silo.Open(response, out _)!);
+    private GrainReply Open(byte[]? response) => GrainReply.Decode(_silo.OpenInPlace([.. response!], out _)!.Value);
 
     private sealed class NoCommitWait : ICommitWait
     {

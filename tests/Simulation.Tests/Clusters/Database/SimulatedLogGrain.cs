@@ -24,8 +24,9 @@ internal sealed class SimulatedLogGrain(World world)
     /// <summary>Whether the other silos can find the sequencer grain of the writer.</summary>
     public bool HasSequencer { get; set; } = true;
 
+    // Each delivery has its own array, as after a network, because the receiver decrypts it in place.
     public Task<byte[]?> CallAsync(SimulatedSilo caller, byte[] message) =>
-        CallAsync(caller, Find(caller), host => host.Endpoint!.AnswerAsync(message));
+        CallAsync(caller, Find(caller), host => host.Endpoint!.AnswerAsync([.. message]));
 
     public Task<GrainCall?> LocateSequencerAsync(SimulatedSilo caller) =>
         CallAsync(caller, Find(caller), host => Task.FromResult(HasSequencer ? SequencerOf(host, caller) : null));
@@ -55,7 +56,7 @@ internal sealed class SimulatedLogGrain(World world)
         CallAsync(caller, host.Process.IsDead ? null : host, _ =>
         {
             SequencerCalls++;
-            return Task.FromResult(host.Sequencer!.Answer(message));
+            return Task.FromResult(host.Sequencer!.Answer([.. message]));
         });
 
     private Task<T> CallAsync<T>(SimulatedSilo caller, SimulatedSilo? host, Func<SimulatedSilo, Task<T>> answer)
