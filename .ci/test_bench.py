@@ -14,7 +14,7 @@ from comparison.contest import shuffle_rounds  # noqa: E402
 from comparison.machine import PROFILES, Machine  # noqa: E402
 from comparison.report import RATE, Result, print_report  # noqa: E402
 from comparison.servers import Servers, Silos  # noqa: E402
-from comparison.steps import Line  # noqa: E402
+from comparison.steps import Line, summarize_neighbours  # noqa: E402
 from comparison.warming import warm  # noqa: E402
 
 # Like a silo after a write, it is idle for a second and then works. It creates the file when it has finished.
@@ -89,6 +89,17 @@ class MethodTests(unittest.TestCase):
         grain = f"127.0.0.1:{servers.ports[0]}"
         self.assertEqual(grain, servers.hosts().split(",")[-1])
         self.assertEqual(grain, servers.hosts(leader_only=True))
+
+    def test_standby_is_compared_with_the_same_rounds_and_stays_out_of_the_modes(self) -> None:
+        record: list[Line] = [
+            {"mode": mode, "profile": "zones", "row": "set 1x1", "servers": "silos", "figures": {RATE: rate}}
+            for mode, rates in (("postgres", (100, 400)), ("standby", (50, 100))) for rate in rates]
+        self.assertIn("| set 1x1 | 75 | 0.38, 0.25 to 0.50 |", publish.format_standby(record))
+        self.assertEqual(["postgres"], [*publish.read_results(record, "zones")["set 1x1"]])
+
+    def test_neighbours_have_a_median_unless_a_round_had_harm(self) -> None:
+        self.assertEqual(30, summarize_neighbours([("122", ""), ("19", ""), ("30", "")]))
+        self.assertEqual("an election (harm in 1 of 2 rounds)", summarize_neighbours([("9", ""), ("8", "an election")]))
 
     def test_page_has_the_median_and_the_range_of_the_ratios(self) -> None:
         lines: list[Line] = [

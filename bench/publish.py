@@ -5,6 +5,7 @@ import re
 import statistics
 import sys
 import textwrap
+from collections.abc import Collection
 
 from comparison.chart import draw_ratios
 from comparison.machine import ROOT
@@ -27,7 +28,7 @@ TABLES = {
     "orleans": ("load", f"Operations per second, as the median of {ROUNDS} measurements:"),
     "scaling": ("ensemble", f"The CPU time of the busiest silo for each write in µs, as the median of {ROUNDS} measurements:"),
     "tree": ("server", "One run without a warm-up. Memory is the maximum resident size, and ZooKeeper has a heap of 2 GB."),
-    "neighbours": ("the neighbour sends", "The p99 in ms, from one run:"),
+    "neighbours": ("the neighbour sends", "The p99 in ms, as the median of the rounds:"),
     "queues": ("queue", "One run without a warm-up:"),
     "backup": ("command", f"One run, directly after the creation of {ZNODES:,} znodes:"),
     "migration": ("step of `migrate`", f"One run with {ZNODES:,} znodes:"),
@@ -38,10 +39,10 @@ Runs = list[dict[str, float]]
 Results = dict[str, dict[str, dict[str, Runs]]]
 
 
-def read_results(record: list[Line], profile: str) -> Results:
+def read_results(record: list[Line], profile: str, modes: Collection[str] = MODES.keys()) -> Results:
     results: Results = {}
     for line in record:
-        if "row" in line and line.get("profile") == profile:
+        if "row" in line and line.get("profile") == profile and line["mode"] in modes:
             series = results.setdefault(line["row"], {}).setdefault(line["mode"], {})
             series.setdefault(line["servers"], []).append(line["figures"])
     return results
@@ -110,6 +111,16 @@ def format_idle(record: list[Line]) -> str:
         "three servers", {name: {"% of a core": median_of(runs, "% of a core, busiest")} for name, runs in servers.items()})
 
 
+def format_standby(record: list[Line]) -> str:
+    rows = {}
+    for load, modes in read_results(record, "zones", ("postgres", "standby")).items():
+        if "standby" in modes:
+            runs = modes["standby"]["silos"]
+            rows[load] = {"per second": median_of(runs, RATE),
+                          "ratio": format_ratio(runs, modes["postgres"]["silos"], RATE, with_range=True)}
+    return format_table("load", rows)
+
+
 def format_run(run: Line) -> str:
     return textwrap.fill(
         f"Unless a section says otherwise, the figures are from [one run](../../bench/published.json), on {run['cores']} cores of "
@@ -127,6 +138,10 @@ def format_figures(record: list[Line], table: str) -> str:
         if line.get("table") == table:
             cells = {column: value if isinstance(value, str) else rounded(value) for column, value in line["figures"].items()}
             rows.setdefault(line["row"], {}).update(cells)
+    # The lines of each side have this column, so it would stand between the sides.
+    for cells in rows.values():
+        if "rounds" in cells:
+            cells["rounds"] = cells.pop("rounds")
     heading, caption = TABLES[table]
     return f"{textwrap.fill(caption, LINE_LENGTH)}\n\n{format_table(heading, rows)}" if rows else ""
 
@@ -138,6 +153,8 @@ def format_content(record: list[Line], name: str) -> str:
         return format_losses(record)
     if name == "idle":
         return format_idle(record)
+    if name == "standby":
+        return format_standby(record)
     if name == "independent":
         return format_modes(read_results(record, "zones"), MEAN)
     if name in TABLES:

@@ -14,8 +14,8 @@ from .loads import Load, parse_loads
 from .machine import ROOT, Failure
 from .report import BUSIEST, RATE, ZOOKEEPER, format_ratio
 
-SMALL_LOADS = """get 50x16, set 1x1, set 3x1, set 50x1, set 50x16, locks 1x50, handoff 50x1, register 8x1, register 50x1,
-    set 50x1 1kB"""
+BASIC_LOADS = "get 50x16, set 1x1, set 3x1, set 50x1, set 50x16"
+SMALL_LOADS = "locks 1x50, handoff 50x1, register 8x1, register 50x1, set 50x1 1kB"
 LARGE_SETS = "set 50x4 10kB, set 1x1 100kB, set 4x1 900kB"
 INDEPENDENT = "independent 30, independent 300, independent 3000"
 IDLE = "idle 10"
@@ -26,6 +26,7 @@ SCALING_SILOS = (3, 7, 13)
 ZNODES = 1_000_000
 FAILOVER_ROUNDS = {"ensemble": 5, "postgres": 3}
 NOISE = ("small-reads", "small-writes", "large-writes")
+NOISE_ROUNDS = 5
 MAX_PROGRAM_SECONDS = 1800
 
 Line = dict[str, Any]
@@ -103,13 +104,24 @@ def measure_failover(mode: str) -> Iterator[Line]:
                "figures": {"median, ms": int(median), "maximum, ms": int(maximum), "rounds": rounds}}
 
 
+def summarize_neighbours(runs: list[tuple[str, str]]) -> str | float:
+    """Takes the p99 and the harm of each run. Harm in a single run must not vanish in a median."""
+    harms = [harm for _, harm in runs if harm]
+    if harms:
+        return f"{statistics.mode(harms)} (harm in {len(harms)} of {len(runs)} rounds)"
+    return statistics.median(int(p99) for p99, _ in runs)
+
+
 def measure_neighbours(name: str) -> Iterator[Line]:
     command = f"bench/neighbours.py {' '.join(NOISE)}{' --zookeeper' * (name == ZOOKEEPER)}"
+    pattern = r"(\S+) +[\d.]+ +(\d+) +[\d.]+ +(\d+) +\d+  (?:HARM: (.+))?"
     # Harm to the quiet client sets the exit code, and is a result.
-    rows = read_program(command, r"(\S+) +[\d.]+ +(\d+) +[\d.]+ +(\d+) +\d+  (?:HARM: (.+))?", len(NOISE), may_fail=True)
-    for case, get, put, harm in rows:
-        yield {"table": "neighbours", "row": case.replace("-", " "),
-               "figures": {f"{name}: get": harm or int(get), f"{name}: set": harm or int(put)}}
+    rows = [row for _ in range(NOISE_ROUNDS) for row in read_program(command, pattern, len(NOISE), may_fail=True)]
+    for case in NOISE:
+        runs = [row[1:] for row in rows if row[0] == case]
+        yield {"table": "neighbours", "row": case.replace("-", " "), "rounds": runs,
+               "figures": {f"{name}: get": summarize_neighbours([(get, harm) for get, _, harm in runs]),
+                           f"{name}: set": summarize_neighbours([(put, harm) for _, put, harm in runs]), "rounds": len(runs)}}
 
 
 def measure_queue(name: str, waiting: int) -> Iterator[Line]:
@@ -149,8 +161,9 @@ def plan_steps(jars: dict[str, list[Path]]) -> dict[str, Step]:
         return [Side("silos", mode, profile), *(Side(name, mode, profile, tuple(jars[name])) for name in jars)]
 
     # Creates are last, because they grow the tree.
-    add_loads("zones one", sides_of("standalone", "zones"), f"{SMALL_LOADS}, {LARGE_SETS}, create 50x4 10kB")
+    add_loads("zones one", sides_of("standalone", "zones"), f"{BASIC_LOADS}, {SMALL_LOADS}, {LARGE_SETS}, create 50x4 10kB")
     three = [*sides_of("ensemble", "zones"), Side("silos", "postgres", "zones")]
+    add_loads("zones three", [*three, Side("silos", "standby", "zones")], BASIC_LOADS)
     add_loads("zones three", three, f"{SMALL_LOADS}, {INDEPENDENT}, {LARGE_SETS}")
     add_loads("zones three", three, IDLE, rounds=1)
     add_loads("local", sides_of("standalone", "local"), "set 3x1, set 50x16")
