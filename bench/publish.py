@@ -100,7 +100,8 @@ def format_losses(record: list[Line]) -> str:
     for mode in MODES.values():
         ratios = read_mode(record, mode)
         losses = find_losses(ratios)
-        rows[mode] = {"ZooKeeper is faster in": f"{len(losses)} of {len(ratios)} loads", "these loads": ", ".join(losses)}
+        rows[mode] = {"ZooKeeper is faster in": f"{len(losses)} of {len(ratios)} loads",
+                      "these loads": ", ".join(losses) or "none"}
     return format_table("mode", rows)
 
 
