@@ -63,7 +63,9 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
 
     public TimeSpan TickTime => TimeSpan.FromMilliseconds(_tick);
 
-    public TimeSpan UntilNextTick => TimeSpan.FromMilliseconds(_tick - Now % _tick);
+    /// <summary>Zero if a tick has begun since the last call to <see cref="Advance"/>. A wait for the following tick would skip that
+    /// one, which counts as a pause and gives all sessions their full timeout again.</summary>
+    public TimeSpan UntilNextTick => TimeSpan.FromMilliseconds(Math.Max(0, (Volatile.Read(ref _nextTick) * _tick) - Now));
 
     /// <summary>When each session expires if its client remains silent, by session id.</summary>
     public IEnumerable<KeyValuePair<long, long>> Expiries

@@ -193,6 +193,27 @@ public sealed class SessionTrackerTests : SessionTrackerTest
         Assert.Single(_tracker.Advance());
     }
 
+    /// <remarks>Timers use a coarser clock than the tracker, so they can end shortly before the tick.</remarks>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Tick / 2)]
+    public void Tick_that_begins_before_the_next_wait_is_no_pause(int work)
+    {
+        _state.Open(1, 4_000, _silo);
+        long opened = _tracker.Now;
+        Pass((int)_tracker.UntilNextTick.TotalMilliseconds);
+        Assert.Empty(_tracker.Advance());
+        Pass((int)_tracker.UntilNextTick.TotalMilliseconds - 1);
+        Assert.Empty(_tracker.Advance());
+        Pass(work);
+
+        do
+            Pass((int)_tracker.UntilNextTick.TotalMilliseconds);
+        while (_tracker.Advance().Count == 0);
+
+        Assert.InRange(_tracker.Now - opened, 4_000, 4_000 + Tick);
+    }
+
     [Fact]
     public void Client_waiting_for_response_is_not_silent()
     {
